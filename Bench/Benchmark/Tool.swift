@@ -16,7 +16,7 @@ public enum Tool: String, Sendable {
 
   public func path() throws -> String {
     let directories = (Machine.environmentValue("PATH") ?? "/usr/bin") + ":/usr/sbin"
-    guard let path = Process.find("\(self)", path: directories) else {
+    guard let path = Process.findExecutable("\(self)", path: directories) else {
       throw BenchError.missing("\(self)", hint: "apt-get install -y \(rawValue)")
     }
     return path

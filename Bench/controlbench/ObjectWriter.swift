@@ -49,12 +49,12 @@ struct ObjectWriter: Sendable {
 
   /// Performs the write and returns its revision.
   @discardableResult
-  func write(_ intent: Intent) async throws -> Int64 {
+  func write(_ intent: WriteIntent) async throws -> Int64 {
     var context = PlanContext(
-      now: Machine.wallTime(), random: PRNG(seed: Machine.randomWord()))
+      now: Machine.wallTime(), random: PRNG(seed: Machine.randomUInt64()))
     let transaction = try registry.transaction(
       for: Step([intent]), in: view, context: &context)
-    let response = try await client.txn(transaction.request(eventLease: 0))
+    let response = try await client.txn(transaction.txnRequest(eventLease: 0))
     guard response.succeeded else {
       throw BenchError.checkFailed("the store rejected the write \(intent)")
     }

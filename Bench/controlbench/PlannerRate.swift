@@ -63,8 +63,8 @@ struct PlannerRate {
     for first in stride(from: 0, to: count, by: Self.podsPerPlan) {
       for number in first..<min(count, first + Self.podsPerPlan) {
         var pod = try BenchObjects.pod(number, in: "default")
-        pod.edit("metadata") { $0["uid"] = .string("uid-\(number)") }
-        pod.edit("spec") { Self.add(template, to: &$0) }
+        pod.editMember("metadata") { $0["uid"] = .string("uid-\(number)") }
+        pod.editMember("spec") { Self.add(template, to: &$0) }
         put(ObjectKey(.pod, namespace: "default", name: "pod-\(number)"), pod)
       }
       let start = Machine.now()
@@ -72,7 +72,7 @@ struct PlannerRate {
       elapsed += Machine.now() - start
       for case .bind(let pod, let node) in plan.steps.flatMap(\.intents) {
         var bound = pod.json
-        bound.edit("spec") { $0["nodeName"] = .string(node) }
+        bound.editMember("spec") { $0["nodeName"] = .string(node) }
         if let key = pod.objectKey { put(key, bound) }
       }
     }

@@ -27,7 +27,7 @@ final class CommitWatch: EventSource {
     return try outcome.take()?.get()
   }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     do {
       let messages = try socket.receivePending().messages
       if messages.contains(where: { $0.type == Self.newGeneration }) {

@@ -50,7 +50,7 @@ struct NFTablesCosts {
     var toKernel: [Duration] = []
     var toResponse: [Duration] = []
     for _ in 0..<node.plan.changes {
-      let index = random.below(services.count)
+      let index = random.randomBelow(services.count)
       services[index].replaceOnePod()
       let (sent, responded) = try node.write([services[index].slice])
       guard let committed = try commits.next() else {

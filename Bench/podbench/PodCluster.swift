@@ -65,7 +65,7 @@ final class PodCluster: Sendable {
 
   /// Creates pods with all defaults, their token included, and waits until they are Ready.
   func start(_ count: Int, probedBy probe: [String]? = nil) async throws -> [StartedPod] {
-    let first = observations.with { $0.count }
+    let first = observations.withLock { $0.count }
     let names = (first..<first + count).map { "pod-\($0)" }
     let startTime = Machine.now()
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -134,7 +134,7 @@ final class PodCluster: Sendable {
   }
 
   private func observation(_ name: String) -> Observation {
-    observations.with { $0[name] ?? Observation() }
+    observations.withLock { $0[name] ?? Observation() }
   }
 
   private func handleWatchLine(_ line: Bytes) {
@@ -151,7 +151,7 @@ final class PodCluster: Sendable {
     observed.isDeleted = event["type"]?.string == "DELETED"
     if observed.bound == nil, pod["spec"]?["nodeName"] != nil { observed.bound = now }
     if observed.ready == nil, pod.hasCondition("Ready") { observed.ready = now }
-    observations.with { $0[name] = observed }
+    observations.withLock { $0[name] = observed }
   }
 
   private func wait(

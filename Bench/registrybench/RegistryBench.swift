@@ -17,7 +17,7 @@ import Schemas
 @main
 enum RegistryBench {
   static func main() {
-    let cases: [(String, Intent)] = [
+    let cases: [(String, WriteIntent)] = [
       ("create a pod from a template", .create(.pod, pod)),
       ("create a pod from a user's manifest", .create(.pod, plainPod)),
       ("create a deployment", .create(.deployment, deployment)),
@@ -126,7 +126,7 @@ enum RegistryBench {
     stored(.pod, written(.bind(pod: stored(.pod, created(.pod, pod)), node: "n1")))
   }()
 
-  private static let statusUpdate: Intent = {
+  private static let statusUpdate: WriteIntent = {
     var next = boundPod.json
     next["status"] = .object(
       object(
@@ -141,7 +141,7 @@ enum RegistryBench {
     return .updateStatus(from: boundPod, to: next)
   }()
 
-  private static let labelsUpdate: Intent = {
+  private static let labelsUpdate: WriteIntent = {
     var next = boundPod.json
     var meta = next["metadata"]?.object ?? JSONObject()
     meta["labels"] = ["app": "web", "more": "yes"]
@@ -180,7 +180,7 @@ enum RegistryBench {
     written(.create(kind, json))
   }
 
-  private static func written(_ intent: Intent) -> JSONObject {
+  private static func written(_ intent: WriteIntent) -> JSONObject {
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     context.manager = FieldManager(
       name: "kube-controller-manager", operation: .update, apiVersion: "")
@@ -191,7 +191,7 @@ enum RegistryBench {
   }
 
   private static func transaction(
-    _ intent: Intent, _ context: inout PlanContext
+    _ intent: WriteIntent, _ context: inout PlanContext
   ) -> ObjectTransaction {
     do {
       return try registry.transaction(for: Step([intent]), in: view, context: &context)
@@ -201,7 +201,7 @@ enum RegistryBench {
   }
 
   /// Returns the microseconds of CPU per intent.
-  private static func measure(_ intent: Intent) -> Double {
+  private static func measure(_ intent: WriteIntent) -> Double {
     let count = 2000
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     context.manager = FieldManager(

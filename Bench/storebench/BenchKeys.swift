@@ -24,16 +24,16 @@ final class BenchKeys {
     stamps = Array(repeating: 0, count: clients * keysPerClient)
     written = Array(repeating: [], count: clients)
     var filler = ByteBuffer(capacity: valueBytes + 65_536)
-    for _ in 0..<(valueBytes + 65_536) { filler.write(UInt8(0x20 + random.below(0x5F))) }
+    for _ in 0..<(valueBytes + 65_536) { filler.write(UInt8(0x20 + random.randomBelow(0x5F))) }
     pool = filler.take()
   }
 
   func anyKey(of client: Int) -> Int {
-    client * keysPerClient + random.below(keysPerClient)
+    client * keysPerClient + random.randomBelow(keysPerClient)
   }
 
   func anyWritten(of client: Int) -> Int? {
-    written[client].isEmpty ? nil : written[client][random.below(written[client].count)]
+    written[client].isEmpty ? nil : written[client][random.randomBelow(written[client].count)]
   }
 
   /// Formats a key as eight decimal digits.

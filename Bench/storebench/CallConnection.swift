@@ -79,7 +79,7 @@ final class CallConnection: TCPConnectionDelegate {
   }
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
-    http2.replenish()
+    http2.replenishAbuseBudgets()
     http2.receive(bytes, into: &events)
     for event in events {
       switch event {

@@ -67,7 +67,7 @@ final class GRPCLoadConnection: LoadConnection, TCPConnectionDelegate {
   }
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
-    http2.replenish()
+    http2.replenishAbuseBudgets()
     http2.receive(bytes, into: &events)
     let now = Machine.now()
     for event in events { handle(event, now) }

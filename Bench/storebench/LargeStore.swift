@@ -113,7 +113,7 @@ struct LargeStore {
     while times.count < Self.pagesMin {
       let lists = try ListReader(Self.everything, count: 8, from: cluster.endpoints[0])
       repeat {
-        let first = random.below(keyCount - 500)
+        let first = random.randomBelow(keyCount - 500)
         let page = RangeRequest(key: keys.text(first), rangeEnd: keys.text(first + 500), limit: 500)
         let start = Machine.now()
         let response = try connection.send(.range, page)

@@ -19,7 +19,7 @@ struct ServerProgram {
   /// `etcd` is a path, or a name to look up in `PATH`.
   init(etcd: String, directory: String) throws {
     let path = Machine.environmentValue("PATH") ?? "/usr/local/bin:/usr/bin:/bin"
-    guard let found = Process.find(etcd, path: path) else {
+    guard let found = Process.findExecutable(etcd, path: path) else {
       throw BenchError.missing(etcd, hint: "apt-get install etcd-server")
     }
     let log = "\(directory)/storebench-version-\(Machine.processID)"

@@ -60,7 +60,7 @@ final class StoreCluster {
     let loop = try EventLoop()
     for (server, endpoint) in zip(servers.processes, endpoints) {
       while !Self.isResponding(at: endpoint, loop) {
-        if try server.process.poll() != nil {
+        if try server.process.reapIfExited() != nil {
           throw BenchError.serverExited(server.name, log: servers.log(server.name))
         }
         guard Machine.now() - start < Self.readyLimit else {

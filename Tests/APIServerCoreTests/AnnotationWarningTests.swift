@@ -23,7 +23,7 @@ import Testing
       var object = JSONObject()
       object["metadata"] = ["annotations": [key: .string(row.value)]]
       let expected = row.advice.map { ["metadata.annotations[\(key)]: has no effect; \($0)"] } ?? []
-      #expect(AnnotationWarnings.content(of: .create(row.kind, object)) == expected)
+      #expect(AnnotationWarnings.warnings(of: .create(row.kind, object)) == expected)
     }
   }
 }

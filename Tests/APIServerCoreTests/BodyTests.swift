@@ -88,14 +88,14 @@ import Testing
     (#"{"a":[{}, [], "#, "unexpected end of JSON input"),
   ])
   func `invalid JSON gets the same message as in Go`(text: String, reason: String) {
-    #expect(GoSyntaxError.text(of: Bytes(text)) == reason)
+    #expect(GoJSONSyntaxChecker.errorMessage(of: Bytes(text)) == reason)
   }
 
   @Test(arguments: [
     "{}", "[]", "1", "-0.5e-3", #"{"a":[{"b":[1,2,{}]},[],"\u00e4\n"],"c":null}"#, " true\n",
   ])
   func `valid JSON has no syntax error`(text: String) {
-    #expect(GoSyntaxError.text(of: Bytes(text)) == nil)
+    #expect(GoJSONSyntaxChecker.errorMessage(of: Bytes(text)) == nil)
   }
 
   @Test(arguments: [

@@ -54,10 +54,10 @@ import Testing
   @Test func `a session expires with its certificate`() throws {
     let end = WallTime(milliseconds: 1_060_000)
     let ada = ClientCertificate(commonName: "ada", organizations: ["dev"], notAfter: end)
-    let link = DashboardCredentials(of: request([:], by: ada)).expiring(seconds: 10, from: now)
+    let link = DashboardCredentials(of: request([:], by: ada)).withLifetime(seconds: 10, from: now)
     let stored = try #require(DashboardCredentials(decoding: link.encoded))
     #expect(stored.expiry.milliseconds == 1_010_000)
-    #expect(stored.expiring(seconds: 3600, from: now).expiry == end)
+    #expect(stored.withLifetime(seconds: 3600, from: now).expiry == end)
     #expect(stored.applied(to: request([:])).certificate == ada)
     #expect(stored.applied(to: request([:], by: .administrator)).certificate == .administrator)
   }

@@ -49,11 +49,11 @@ import Testing
     let first = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
     let last = try lastPage([Self.map(3, revision: 6)], at: 9)
     let pages = isInOrder ? [first, last] : [last, first]
-    let early = cache.handle(pages[0].objects())
+    let early = cache.addPage(pages[0].decodeObjects())
     #expect(early == nil)
     // No request is served before then, because an object that forbids a write could be missing.
     #expect(!cache.isReady && cache.revision == 0 && names == [])
-    let complete = cache.handle(pages[1].objects())
+    let complete = cache.addPage(pages[1].decodeObjects())
     let update = try #require(complete)
     #expect(cache.isReady && names == ["m1", "m2", "m3"])
     // The list has the revision of its first page, and contains every object once.
@@ -66,7 +66,7 @@ import Testing
     _ = cache.beginListing()
     let page = try lastPage([], at: 1)
     #expect(!cache.isReady)
-    let update = cache.handle(page.objects())
+    let update = cache.addPage(page.decodeObjects())
     #expect(update?.changes.isEmpty == true && cache.isReady)
   }
 
@@ -82,9 +82,9 @@ import Testing
     }
     let page = try lastPage([Self.map(2, revision: 5)], at: 9)
     // The old page was still being decoded.
-    let early = cache.handle(old.objects())
+    let early = cache.addPage(old.decodeObjects())
     #expect(early == nil)
-    let complete = cache.handle(page.objects())
+    let complete = cache.addPage(page.decodeObjects())
     let update = try #require(complete)
     #expect(names == ["m2"])
     #expect(update.changes.map(\.new?.meta.name) == ["m2"])

@@ -14,9 +14,9 @@ import Testing
     if let tag { fields.append("if-none-match", tag) }
     let request = APIRequest(method: "GET", target: "/openapi/v2?timeout=32s", fields: fields)
     let info = try #require(RequestInfo(method: "GET", target: request.target))
-    let now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
-    let exchange = Exchange(id: RequestID(1), request: request, info: info, arrived: now)
-    return try #require(OpenAPI2.response(exchange))
+    let now = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+    let exchange = RequestState(id: RequestID(1), request: request, info: info, arrived: now)
+    return try #require(OpenAPIV2Handler.response(exchange))
   }
 
   @Test func `the document is served in the requested format`() throws {
@@ -85,7 +85,7 @@ import Testing
           ]
         ]),
     ])
-    let bytes = GnosticEncoding.bytes(
+    let bytes = GnosticEncoding.encode(
       paths: document["paths"]?.object ?? JSONObject(),
       definitions: document["definitions"]?.object ?? JSONObject())
     func field(_ number: UInt8, _ content: [UInt8]) -> [UInt8] {
@@ -110,6 +110,6 @@ import Testing
       text(1, "2.0") + field(2, text(1, "t"))
       + field(8, field(2, text(1, "/p") + field(2, field(8, patch))))
       + field(9, field(1, text(1, "D") + field(2, definition)))
-    #expect(GnosticEncoding.head("t", "").array + bytes.array == expected)
+    #expect(GnosticEncoding.documentHeader("t", "").array + bytes.array == expected)
   }
 }

@@ -10,9 +10,9 @@ import Testing
   private static func document(_ target: String) throws -> JSONValue {
     let request = APIRequest(method: "GET", target: target)
     let info = try #require(RequestInfo(method: "GET", target: target))
-    let moment = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
-    let exchange = Exchange(id: RequestID(1), request: request, info: info, arrived: moment)
-    let response = try #require(OpenAPI.response(exchange))
+    let moment = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+    let exchange = RequestState(id: RequestID(1), request: request, info: info, arrived: moment)
+    let response = try #require(OpenAPIV3Handler.response(exchange))
     return try JSONValue(parsing: response.body)
   }
 
@@ -73,11 +73,11 @@ import Testing
   @Test func `a document requested by its hash can be cached for a year`() throws {
     func fields(_ target: String) throws -> HeaderFields {
       let info = try #require(RequestInfo(method: "GET", target: target))
-      let moment = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
-      let exchange = Exchange(
+      let moment = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+      let exchange = RequestState(
         id: RequestID(1), request: APIRequest(method: "GET", target: target), info: info,
         arrived: moment)
-      return try #require(OpenAPI.response(exchange)).fields
+      return try #require(OpenAPIV3Handler.response(exchange)).fields
     }
     let apps = try #require(
       try Self.document("/openapi/v3")["paths"]?["apis/apps/v1"]?["serverRelativeURL"]?.string)
@@ -94,14 +94,14 @@ import Testing
   @Test func `a document that the client already has is not sent again`() throws {
     var request = APIRequest(method: "GET", target: "/openapi/v3/api/v1")
     let info = try #require(RequestInfo(method: "GET", target: "/openapi/v3/api/v1"))
-    let moment = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+    let moment = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
     let first = try #require(
-      OpenAPI.response(
-        Exchange(id: RequestID(1), request: request, info: info, arrived: moment)))
+      OpenAPIV3Handler.response(
+        RequestState(id: RequestID(1), request: request, info: info, arrived: moment)))
     request.fields.append("if-none-match", try #require(first.fields["etag"]))
     let second = try #require(
-      OpenAPI.response(
-        Exchange(id: RequestID(2), request: request, info: info, arrived: moment)))
+      OpenAPIV3Handler.response(
+        RequestState(id: RequestID(2), request: request, info: info, arrived: moment)))
     #expect(first.status == .ok && second.status == .notModified && second.body.isEmpty)
   }
 }

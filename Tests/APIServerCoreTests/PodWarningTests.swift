@@ -15,7 +15,7 @@ import Testing
        "spec":{"containers":[{"name":"c","image":"x"}],\(spec)}}
       """
     let pod = try #require(try JSONValue(parsing: Bytes(text)).object)
-    return WriteWarnings.content(of: .create(.pod, pod))
+    return WriteWarnings.contentWarnings(of: .create(.pod, pod))
   }
 
   @Test(arguments: [
@@ -88,7 +88,7 @@ import Testing
     #expect(try warnings(#""terminationGracePeriodSeconds":-1"#) == [])
     let object = try JSONValue(parsing: Bytes(#"{"spec":{"template":{"spec":\#(spec)}}}"#)).object
     #expect(
-      WriteWarnings.content(of: .create(.deployment, try #require(object))) == [
+      WriteWarnings.contentWarnings(of: .create(.deployment, try #require(object))) == [
         "spec.template.spec.terminationGracePeriodSeconds: must be >= 0; negative values are "
           + "invalid and will be treated as 1"
       ])

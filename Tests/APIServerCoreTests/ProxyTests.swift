@@ -148,17 +148,17 @@ import Testing
     ),
   ])
   func `the proxy rewrites only a page's links to the pod`(page: String, changed: String?) {
-    let links = ProxyLinks(prefix: "/p", origins: ["http://10.0.0.7:80"])
-    #expect(Bytes(links.page(Array(page.utf8))).text == changed ?? page)
+    let links = ProxyLinkRewriter(prefix: "/p", origins: ["http://10.0.0.7:80"])
+    #expect(Bytes(links.rewrittenPage(Array(page.utf8))).text == changed ?? page)
   }
 
   @Test func `rewriting only inserts the prefix, even in malformed HTML`() {
     let pieces = ["<", ">", "a", " ", "href", "=", "\"", "'", "/", "!--", "-->", "script", "é"]
-    let links = ProxyLinks(prefix: "/#", origins: ["http://10.0.0.7:80"])
+    let links = ProxyLinkRewriter(prefix: "/#", origins: ["http://10.0.0.7:80"])
     var random = PRNG(seed: 1)
     for _ in 0..<2_000 {
-      let page = "<a href=" + (0..<20).map { _ in pieces[random.below(pieces.count)] }.joined()
-      #expect(Bytes(links.page(Array(page.utf8))).text.replacing("/#", with: "") == page)
+      let page = "<a href=" + (0..<20).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      #expect(Bytes(links.rewrittenPage(Array(page.utf8))).text.replacing("/#", with: "") == page)
     }
   }
 
@@ -166,15 +166,15 @@ import Testing
     let request = try proxied("pods/web/proxy/")
     let html: HeaderFields = ["content-type": "text/html; charset=utf-8"]
     var response = ProxiedResponse(to: request)
-    #expect(response.head(.notFound, html).isEmpty && response.body("<a hr").isEmpty)
+    #expect(response.receiveHead(.notFound, html).isEmpty && response.receiveBody("<a hr").isEmpty)
     var long = response
-    #expect(response.body("ef=/a>").isEmpty)
+    #expect(response.receiveBody("ef=/a>").isEmpty)
     let page = Bytes("<a href=\(root)/pods/web/proxy/a>")
-    #expect(response.end() == [.complete(APIResponse(.notFound, html, body: page))])
+    #expect(response.receiveEnd() == [.complete(APIResponse(.notFound, html, body: page))])
     let rest = Bytes([UInt8](repeating: 32, count: ProxiedResponse.pageBytesMax))
     let all = Bytes(joining: ["<a hr", rest])
-    let isPassedOn = long.body(rest) == [.head(.notFound, html), .body(all, isLast: false)]
-    #expect(isPassedOn && long.end() == [.body(Bytes(), isLast: true)])
+    let isPassedOn = long.receiveBody(rest) == [.head(.notFound, html), .body(all, isLast: false)]
+    #expect(isPassedOn && long.receiveEnd() == [.body(Bytes(), isLast: true)])
   }
 
   @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
@@ -182,7 +182,7 @@ import Testing
     var response = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
     let found = StatusCode(rawValue: 302)
     #expect(
-      response.head(
+      response.receiveHead(
         found, ["location": Bytes(location), "content-length": "0", "connection": "close"])
         == [.head(found, ["location": Bytes("\(root)/pods/web:80/proxy/login")])])
   }

@@ -34,7 +34,7 @@ import Testing
   ])
   func `a boolean parameter is false only as false or 0`(query: String, value: Bool?) throws {
     let target = try #require(APIRequestTarget("/api/v1/pods?\(query)"))
-    #expect(target.flag("x") == value)
+    #expect(target.booleanParameter("x") == value)
   }
 
   @Test(arguments: [

@@ -16,7 +16,7 @@ import Testing
       "POST", "/api/v1/namespaces",
       body: ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"]])
     let window = UsageWindow(end: harness.moment.wall, length: .seconds(10))
-    let usage = Usage(cpuNanocores: 250_000_000, memoryBytes: 64 << 20)
+    let usage = ResourceUsage(cpuNanocores: 250_000_000, memoryBytes: 64 << 20)
     let pods = (1...3).map { PodUsage(uid: add($0), window: window, containers: ["main": usage]) }
     // Only `n1` responds, and it also reports the other nodes' pods.
     harness.usage = ["n1": NodeUsage(window: window, total: usage, pods: pods)]

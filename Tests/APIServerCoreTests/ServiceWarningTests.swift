@@ -11,7 +11,7 @@ import Testing
     func warnings(_ addresses: JSONValue) -> [String] {
       var service = JSONObject()
       service["spec"] = ["externalIPs": addresses]
-      return WriteWarnings.content(of: .create(.service, service))
+      return WriteWarnings.contentWarnings(of: .create(.service, service))
     }
     let text = "spec.externalIPs is deprecated and may no longer be implemented in some clusters"
     #expect(warnings(["192.0.2.1"]) == [text])

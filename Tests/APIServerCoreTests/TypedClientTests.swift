@@ -21,7 +21,7 @@ import Testing
       let type = Schema.kubernetes.type(apiVersion: version, kind: kind)
     else { return ["a kind"] }
     // Go also encodes an empty list as null.
-    return SchemaCheck.problems(in: object, type: type, requiresFields: true, problemsMax: 9)
+    return SchemaValidator.problems(in: object, type: type, requiresFields: true, problemsMax: 9)
       .filter { JSONValue.object(object).at(RecordedPath($0.path)) == nil }.map(\.path)
   }
 

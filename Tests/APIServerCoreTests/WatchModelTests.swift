@@ -45,9 +45,9 @@ private final class Client {
   private var read = 0
 
   init(_ server: APIHarnessServer, at start: Int64, _ random: inout PRNG) {
-    namespace = random.below(3) == 0 ? nil : "n\(random.below(3))"
-    name = random.below(4) == 0 ? "m\(random.below(5))" : nil
-    color = random.below(3) == 0 ? "red" : nil
+    namespace = random.randomBelow(3) == 0 ? nil : "n\(random.randomBelow(3))"
+    name = random.randomBelow(4) == 0 ? "m\(random.randomBelow(5))" : nil
+    color = random.randomBelow(3) == 0 ? "red" : nil
     self.start = start
     self.server = server
     revision = start
@@ -120,15 +120,15 @@ private struct Writer {
   }
 
   mutating func write(_ random: inout PRNG) {
-    let namespace = "n\(random.below(namespaces))"
-    let number = Int(random.below(names))
-    if random.below(4) == 0, history.maps["\(namespace)/m\(number)"] != nil {
+    let namespace = "n\(random.randomBelow(namespaces))"
+    let number = Int(random.randomBelow(names))
+    if random.randomBelow(4) == 0, history.maps["\(namespace)/m\(number)"] != nil {
       history.record(harness.delete(map: number, in: namespace), namespace, "m\(number)", nil)
       return
     }
     written += 1
     let map = History.Map(
-      color: random.below(2) == 0 ? "red" : "blue", data: "\(written)")
+      color: random.randomBelow(2) == 0 ? "red" : "blue", data: "\(written)")
     let revision = harness.put(map: number, in: namespace, color: map.color, data: map.data)
     history.record(revision, namespace, "m\(number)", map)
   }
@@ -146,24 +146,24 @@ private struct Writer {
     var clients: [Client] = []
     for _ in 0..<160 {
       let alive = harness.servers.filter(\.isAlive)
-      switch random.below(12) {
+      switch random.randomBelow(12) {
       case 0..<6: writer.write(&random)
       case 6: harness.runUntilIdle()
       case 7:
-        let server = alive[Int(random.below(UInt64(alive.count)))]
+        let server = alive[Int(random.randomBelow(UInt64(alive.count)))]
         clients.append(Client(server, at: harness.store.revision, &random))
       case 8, 9:
         guard !clients.isEmpty else { continue }
-        let client = clients[Int(random.below(UInt64(clients.count)))]
-        client.set(congested: random.below(2) == 0)
+        let client = clients[Int(random.randomBelow(UInt64(clients.count)))]
+        client.set(congested: random.randomBelow(2) == 0)
       case 10:
-        for client in clients { client.read(atMost: Int(random.below(3))) }
+        for client in clients { client.read(atMost: Int(random.randomBelow(3))) }
       default:
-        guard random.below(3) == 0, alive.count > 1 else { continue }
+        guard random.randomBelow(3) == 0, alive.count > 1 else { continue }
         // Some frames are lost in transit.
-        let ended = alive[Int(random.below(UInt64(alive.count)))]
+        let ended = alive[Int(random.randomBelow(UInt64(alive.count)))]
         ended.kill()
-        let heir = random.below(2) == 0 ? harness.startServer() : harness.server
+        let heir = random.randomBelow(2) == 0 ? harness.startServer() : harness.server
         for client in clients where client.isConnected(ended) { client.move(to: heir) }
         harness.startServer()
       }

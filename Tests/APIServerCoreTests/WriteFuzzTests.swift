@@ -108,15 +108,15 @@ import Testing
         acceptedCount += 1
         continue
       }
-      let collection = Self.collections[random.below(Self.collections.count)]
-      let method = Self.methods[random.below(Self.methods.count)]
+      let collection = Self.collections[random.randomBelow(Self.collections.count)]
+      let method = Self.methods[random.randomBelow(Self.methods.count)]
       let end =
-        method == "POST" && random.below(3) > 0
-        ? "" : Self.pathSuffixes[random.below(Self.pathSuffixes.count)]
-      let target = collection + end + Self.queries[random.below(Self.queries.count)]
+        method == "POST" && random.randomBelow(3) > 0
+        ? "" : Self.pathSuffixes[random.randomBelow(Self.pathSuffixes.count)]
+      let target = collection + end + Self.queries[random.randomBelow(Self.queries.count)]
       let type =
         method == "PATCH"
-        ? Self.types[2 + random.below(4)] : Self.types[random.below(Self.types.count)]
+        ? Self.types[2 + random.randomBelow(4)] : Self.types[random.randomBelow(Self.types.count)]
       var request = APIRequest(
         method: method, target: target, fields: ["content-type": Bytes(type)],
         body: body(collection, &random))
@@ -137,24 +137,24 @@ import Testing
 
   /// Returns a plausible request that makes a small, valid change to an object.
   private func plausible(_ random: inout PRNG) -> APIRequest {
-    let position = random.below(Self.collections.count)
+    let position = random.randomBelow(Self.collections.count)
     let collection = Self.collections[position]
     var value = Self.manifests[Self.manifestIndex[position]]
     // Namespaces and nodes have no `data`, for which server-side apply returns 500, as in
     // Kubernetes.
     if position == 4 || position == 5 { value = ["metadata": value["metadata"] ?? [:]] }
-    for _ in 0..<random.below(3) { value = changed(value, &random) }
-    let isNew = random.below(3) == 0
+    for _ in 0..<random.randomBelow(3) { value = changed(value, &random) }
+    let isNew = random.randomBelow(3) == 0
     var target = collection + (isNew ? "" : "/x")
     var method = isNew ? "POST" : "PUT"
-    var type = random.below(4) == 0 ? "application/yaml" : "application/json"
-    if !isNew, random.below(2) == 0 {
+    var type = random.randomBelow(4) == 0 ? "application/yaml" : "application/json"
+    if !isNew, random.randomBelow(2) == 0 {
       method = "PATCH"
-      type = Self.types[2 + random.below(2)]
-    } else if !isNew, random.below(2) == 0 {
+      type = Self.types[2 + random.randomBelow(2)]
+    } else if !isNew, random.randomBelow(2) == 0 {
       method = "PATCH"
       type = "application/apply-patch+yaml"
-      target += "?fieldManager=m\(random.below(3))&force=true"
+      target += "?fieldManager=m\(random.randomBelow(3))&force=true"
       let parts = collection.split(separator: "/")
       value = value.putting(
         "apiVersion", .string(parts[0] == "api" ? "v1" : "\(parts[1])/\(parts[2])"))
@@ -163,7 +163,7 @@ import Testing
         value = value.putting("kind", .string(position == 4 ? "Namespace" : "Node"))
       }
     }
-    let text = type.hasSuffix("yaml") && random.below(2) == 0 ? value.yaml : value.text()
+    let text = type.hasSuffix("yaml") && random.randomBelow(2) == 0 ? value.yaml : value.text()
     var request = APIRequest(
       method: method, target: target, fields: ["content-type": Bytes(type)], body: Bytes(text))
     request.certificate = .administrator
@@ -179,29 +179,29 @@ import Testing
   private func changed(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
     switch value {
     case .object(let object) where !object.isEmpty:
-      let member = object.members[random.below(object.count)]
+      let member = object.members[random.randomBelow(object.count)]
       if member.name == "name" { return value }
-      if member.name == "metadata", random.below(2) == 0 {
+      if member.name == "metadata", random.randomBelow(2) == 0 {
         return value.putting(
           "metadata",
           member.value.putting(
             pickOne(["labels", "annotations"], &random),
-            ["l\(random.below(3))": .string("v\(random.below(3))")]))
+            ["l\(random.randomBelow(3))": .string("v\(random.randomBelow(3))")]))
       }
       return value.putting(member.name, changed(member.value, &random))
     case .array(var elements) where !elements.isEmpty:
-      let position = random.below(elements.count)
+      let position = random.randomBelow(elements.count)
       elements[position] = changed(elements[position], &random)
       return .array(elements)
     case .string(let text): return .string(pickOne(["b", "a:2", "80%", text], &random))
-    case .number: return .number(Int64(1 + random.below(90)))
+    case .number: return .number(Int64(1 + random.randomBelow(90)))
     case .bool(let flag): return .bool(!flag)
     case .null, .array, .object: return value
     }
   }
 
   private func pickOne(_ texts: [String], _ random: inout PRNG) -> String {
-    texts[random.below(texts.count)]
+    texts[random.randomBelow(texts.count)]
   }
 
   /// Checks that a written object can be read and written back unchanged.
@@ -215,22 +215,22 @@ import Testing
   private func body(_ collection: String, _ random: inout PRNG) -> Bytes {
     let manifestIndex =
       Self.collections.firstIndex(of: collection).map { Self.manifestIndex[$0] } ?? 0
-    let choice = random.below(3) > 0 ? manifestIndex : random.below(Self.manifests.count)
+    let choice = random.randomBelow(3) > 0 ? manifestIndex : random.randomBelow(Self.manifests.count)
     var value = Self.manifests[choice]
-    for _ in 0..<max(0, random.below(5) - 1) { value = mutated(value, &random) }
+    for _ in 0..<max(0, random.randomBelow(5) - 1) { value = mutated(value, &random) }
     var bytes = Array(value.text().utf8)
-    if random.below(8) == 0, !bytes.isEmpty {
-      bytes[random.below(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
+    if random.randomBelow(8) == 0, !bytes.isEmpty {
+      bytes[random.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
     }
-    if random.below(20) == 0 { bytes = Array(bytes.prefix(random.below(bytes.count + 1))) }
+    if random.randomBelow(20) == 0 { bytes = Array(bytes.prefix(random.randomBelow(bytes.count + 1))) }
     return Bytes(bytes)
   }
 
   private func mutated(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
     switch value {
     case .object(var object) where !object.isEmpty:
-      let member = object.members[random.below(object.count)]
-      switch random.below(6) {
+      let member = object.members[random.randomBelow(object.count)]
+      switch random.randomBelow(6) {
       case 0: object[member.name] = nil
       case 1: object[member.name] = unusualValue(&random)
       case 2: object["zz"] = member.value
@@ -238,8 +238,8 @@ import Testing
       }
       return .object(object)
     case .array(var elements) where !elements.isEmpty:
-      let position = random.below(elements.count)
-      switch random.below(5) {
+      let position = random.randomBelow(elements.count)
+      switch random.randomBelow(5) {
       case 0: elements.remove(at: position)
       case 1: elements.append(elements[position])
       case 2: elements[position] = unusualValue(&random)
@@ -256,7 +256,7 @@ import Testing
   ]
 
   private func unusualValue(_ random: inout PRNG) -> JSONValue {
-    Self.unusualValues[random.below(Self.unusualValues.count)]
+    Self.unusualValues[random.randomBelow(Self.unusualValues.count)]
   }
 }
 

@@ -19,7 +19,7 @@ import Transport
     loop = try EventLoop()
     certificates = try ServingCertificates()
     let tls = try TLSContext(
-      APIServerConfiguration.settings(certificates.server, clients: certificates.caFile))
+      APIServerConfiguration.servingTLSSettings(certificates.server, clients: certificates.caFile))
     let configuration = APIServerConfiguration(
       core: APICore.Configuration(entropy: 1), address: SocketAddress(.loopbackV4, port: 0),
       tls: tls)
@@ -113,7 +113,7 @@ final class ServingCertificates {
   private let directory: String
 
   init() throws {
-    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(directory)
     caFile = directory + "/ca.crt"
     let now = Machine.wallTime()

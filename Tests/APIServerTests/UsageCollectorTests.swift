@@ -20,7 +20,7 @@ import Testing
     var effects: [UsageCollector.Effect] = []
     let now = Instant(nanoseconds: 0) + .seconds(second)
     collector.step(
-      events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+      events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     (fetches, responses, wakeAt) = ([], [:], nil)
     for effect in effects {
       switch effect {

@@ -11,21 +11,21 @@ import Testing
     "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "fishes.example.com")
   private var record = AddOnRecord(.registry, host: "")
 
-  private func plan(live: [ObjectAddress: JSONValue] = [:]) throws -> EnablingPlan {
-    let bundle = AddOnBundle(objects: [definition.object(), service.object()])
-    return try EnablingPlan(addOn, bundle: bundle, record: record, live: live)
+  private func plan(live: [ObjectAddress: JSONValue] = [:]) throws -> AddOnEnablePlan {
+    let bundle = AddOnBundle(objects: [definition.makeObject(), service.makeObject()])
+    return try AddOnEnablePlan(addOn, bundle: bundle, record: record, live: live)
   }
 
   @Test mutating func `a user's own CRD is neither changed nor recorded`() throws {
-    let plan = try plan(live: [definition: definition.object()])
-    record.begin(plan, on: "")
+    let plan = try plan(live: [definition: definition.makeObject()])
+    record.recordStart(plan, on: "")
     #expect(plan.applied.map(\.address) == [service])
     #expect(record.objects == [service])
   }
 
   @Test func `an object of another add-on is not taken over`() {
     #expect(throws: AddOnError.nameConflict([service])) {
-      try plan(live: [service: service.object().labelled(for: "other")])
+      try plan(live: [service: service.makeObject().labelled(for: "other")])
     }
   }
 
@@ -36,9 +36,9 @@ import Testing
     record.objects = [moved, old, service]
     let plan = try plan()
     #expect(plan.pruned == [old])
-    record.begin(plan, on: "h1")
+    record.recordStart(plan, on: "h1")
     #expect(record.objects == [old, definition, service])
-    record.finish(plan, keeping: [], choices: ["size": "1Gi"])
+    record.recordCompletion(plan, keeping: [], choices: ["size": "1Gi"])
     #expect(record.objects == [definition, service])
     #expect(try AddOnRecord(addOn.name, configMap: record.configMap) == record)
   }
@@ -50,14 +50,14 @@ import Testing
 
   @Test func `earlier settings are preserved until they are reset`() throws {
     let earlier = ["size": "1Gi", "push-window": "1m", "gone": "1"]
-    let choices = try addOn.choices(
+    let choices = try addOn.userSettings(
       after: ["push-window=", "collect-every=never"], earlier: earlier)
     #expect(choices == ["size": "1Gi", "collect-every": "never"])
   }
 
   @Test(arguments: ["", "size", "=1", "size=0Gi", "size=5", "push-window=0s", "push-window=never"])
   func `an invalid setting is rejected`(assignment: String) {
-    #expect(throws: AddOnError.self) { try addOn.choices(after: [assignment], earlier: [:]) }
+    #expect(throws: AddOnError.self) { try addOn.userSettings(after: [assignment], earlier: [:]) }
   }
 
   @Test(arguments: [("ingress", "keelson up --ingress all"), ("dashboard", "keelson dashboard")])
@@ -69,7 +69,7 @@ import Testing
   @Test func `every add-on works with its default settings`() {
     for addOn in AddOn.all {
       var context = AddOnContext()
-      context.settings = addOn.values(with: [:])
+      context.settings = addOn.effectiveSettings(with: [:])
       let addresses = addOn.bundle(context).addresses
       #expect(Set(addresses).count == addresses.count)
       #expect(addOn.settings.allSatisfy { $0.format.accepts($0.defaultValue) })

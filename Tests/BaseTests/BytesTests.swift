@@ -28,9 +28,9 @@ import Testing
       "terminationGracePeriodSecondz",
     ]
     for (offset, text) in texts.enumerated() {
-      let same = texts.indices.filter { texts[$0].hasBytes(of: text) }
+      let same = texts.indices.filter { texts[$0].hasSameBytes(of: text) }
       #expect(same == [offset], "\(text)")
-      #expect(text.hasBytes(of: String(decoding: Array(text.utf8), as: UTF8.self)))
+      #expect(text.hasSameBytes(of: String(decoding: Array(text.utf8), as: UTF8.self)))
     }
   }
 }

@@ -50,8 +50,8 @@ import Testing
   }
 
   @Test func `repeated flags accumulate and replace their default`() throws {
-    #expect(try Self.parse("").repeated("endpoints") == ["127.0.0.1:2379"])
-    #expect(try Self.parse("--endpoints a --endpoints=b").repeated("endpoints") == ["a", "b"])
+    #expect(try Self.parse("").repeatedValues("endpoints") == ["127.0.0.1:2379"])
+    #expect(try Self.parse("--endpoints a --endpoints=b").repeatedValues("endpoints") == ["a", "b"])
   }
 
   @Test func `an unknown flag suggests the closest declared flag`() {
@@ -123,8 +123,8 @@ import Testing
     var random = PRNG(seed: 7)
     let pieces = ["-", "--", "=", "w", "limit", "9", "prefix", "\u{E9}", "--endpoints", "", "-1"]
     for _ in 0..<5_000 {
-      let line = (0..<random.below(4)).map { _ in
-        (0..<random.below(4)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      let line = (0..<random.randomBelow(4)).map { _ in
+        (0..<random.randomBelow(4)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
       }
       do { _ = try Self.flags.parse(line) } catch {
         #expect(!"\(error)".isEmpty)

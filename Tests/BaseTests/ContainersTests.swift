@@ -8,7 +8,7 @@ import Testing
     var deque = Deque<Int>()
     var model: [Int] = []
     for step in 0..<500 {
-      switch random.below(5) {
+      switch random.randomBelow(5) {
       case 0, 1:
         deque.append(step)
         model.append(step)
@@ -32,7 +32,7 @@ import Testing
   func `elements are removed in ascending order`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var heap = Heap<UInt64>()
-    let values = (0..<200).map { _ in random.below(50 as UInt64) }
+    let values = (0..<200).map { _ in random.randomBelow(50 as UInt64) }
     for value in values { heap.insert(value) }
     var left: [UInt64] = []
     while let value = heap.popFirst() { left.append(value) }

@@ -8,9 +8,9 @@ import Testing
     var (map, model) = (IntegerMap<UInt32, Int>(), [UInt32: Int]())
     var differences = 0
     for step in 0..<20_000 {
-      let key = UInt32(random.below(keyCount))
+      let key = UInt32(random.randomBelow(keyCount))
       let isSame =
-        switch random.below(3) {
+        switch random.randomBelow(3) {
         case 0: map.updateValue(step, forKey: key) == model.updateValue(step, forKey: key)
         case 1: map.removeValue(forKey: key) == model.removeValue(forKey: key)
         default: map[key] == model[key]

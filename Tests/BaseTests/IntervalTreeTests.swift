@@ -9,7 +9,7 @@ import Testing
     let rank: Int
 
     init(_ random: inout PRNG) {
-      let letters = (0..<1 + random.below(3)).map { _ in random.below(4) }
+      let letters = (0..<1 + random.randomBelow(3)).map { _ in random.randomBelow(4) }
       bytes = Bytes(letters.map { UInt8(97 + $0) })
       // Base-5 digits, with 0 for a missing letter, so that a prefix sorts before its extensions.
       rank = (0..<3).reduce(0) { $0 * 5 + ($1 < letters.count ? letters[$1] + 1 : 0) }
@@ -23,13 +23,13 @@ import Testing
     // Ordered by payload.
     var list: [(start: Key, end: Key?, payload: Int)] = []
     for step in 0..<2000 {
-      if random.below(3) > 0 || list.isEmpty {
+      if random.randomBelow(3) > 0 || list.isEmpty {
         let start = Key(&random)
-        let end = random.below(6) == 0 ? nil : Key(&random)
+        let end = random.randomBelow(6) == 0 ? nil : Key(&random)
         tree.insert(start.bytes, end?.bytes, step)
         list.append((start, end, step))
       } else {
-        let gone = list.remove(at: random.below(list.count))
+        let gone = list.remove(at: random.randomBelow(list.count))
         let first = tree.remove(gone.start.bytes, gone.end?.bytes, gone.payload)
         let second = tree.remove(gone.start.bytes, gone.end?.bytes, gone.payload)
         #expect(first && !second)

@@ -5,8 +5,8 @@ import Testing
   /// Returns keys that share long prefixes, are prefixes of each other, contain zeros, or are very
   /// short.
   private static func key(_ random: inout PRNG) -> Bytes {
-    let number = random.below(900)
-    switch random.below(5) {
+    let number = random.randomBelow(900)
+    switch random.randomBelow(5) {
     case 0: return Bytes("/registry/pods/default/web-\(number)")
     case 1: return Bytes("/registry/services/ns\(number % 7)/s\(number)")
     case 2: return Bytes([UInt8](repeating: 0, count: number % 12))
@@ -25,10 +25,10 @@ import Testing
     let removals = Int(seed % 3)
     for step in 0..<6000 {
       let key = Self.key(&random)
-      if random.below(4) < (step > 3000 ? removals + 1 : removals) {
+      if random.randomBelow(4) < (step > 3000 ? removals + 1 : removals) {
         #expect(tree.remove(key) == model.removeValue(forKey: key))
       } else {
-        let mark = random.below(3) == 0 ? KeyTree.uncounted : 0
+        let mark = random.randomBelow(3) == 0 ? KeyTree.uncounted : 0
         let value = UInt64(step) | mark
         #expect(tree.set(key, to: value) == model.updateValue(value, forKey: key))
       }
@@ -47,7 +47,7 @@ import Testing
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
-    var prefetch = Prefetch()
+    var prefetch = MemoryPrefetcher()
     var (known, predicted) = (0, 0)
     for round in 0..<400 {
       let keys = (0..<32).map { _ in Self.key(&random) }
@@ -59,7 +59,7 @@ import Testing
         if round / 100 == 2, position > 8 {
           #expect(tree.remove(key) == model.removeValue(forKey: key))
         } else {
-          let value = UInt64(round << 8 | position) | (random.below(3) == 0 ? KeyTree.uncounted : 0)
+          let value = UInt64(round << 8 | position) | (random.randomBelow(3) == 0 ? KeyTree.uncounted : 0)
           #expect(tree.set(key, to: value) == model.updateValue(value, forKey: key))
         }
       }
@@ -73,17 +73,17 @@ import Testing
   ) {
     let sorted = model.sorted { $0.key < $1.key }
     let start = key(&random)
-    let end = random.below(4) == 0 ? nil : key(&random)
+    let end = random.randomBelow(4) == 0 ? nil : key(&random)
     let inside = sorted.filter { entry in
       entry.key >= start && (end.map { entry.key < $0 } ?? true)
     }
     let live = inside.filter { $0.value & KeyTree.uncounted == 0 }
-    #expect(tree.counted(from: start, to: end) == live.count)
+    #expect(tree.countEntries(from: start, to: end) == live.count)
     for countedOnly in [true, false] {
       var cursor = tree.cursor(from: start, to: end)
       var values: [UInt64] = []
-      while tree.read(
-        &cursor, limit: 1 + random.below(40), countedOnly: countedOnly, into: &values)
+      while tree.readValues(
+        &cursor, limit: 1 + random.randomBelow(40), countedOnly: countedOnly, into: &values)
       {}
       #expect(values == (countedOnly ? live : inside).map(\.value))
     }
@@ -102,9 +102,9 @@ import Testing
       }
       var cursor = tree.cursor(from: "", to: nil)
       var values: [UInt64] = []
-      #expect(!tree.read(&cursor, limit: .max, countedOnly: true, into: &values))
+      #expect(!tree.readValues(&cursor, limit: .max, countedOnly: true, into: &values))
       #expect(values.count == 20_000 && values == values.sorted())
-      #expect(tree.counted(from: "/k/00005000", to: "/k/00006000") == 1000)
+      #expect(tree.countEntries(from: "/k/00005000", to: "/k/00006000") == 1000)
     }
   }
 

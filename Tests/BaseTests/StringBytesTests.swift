@@ -30,17 +30,17 @@ import Testing
     func text(after prefix: String) -> String {
       var text = prefix
       // A short string with spare capacity is stored on the heap.
-      if random.below(3) == 0 { text.reserveCapacity(100) }
-      for _ in 0..<random.below(3) {
-        text += ["a", "\0", "é", "e\u{301}", "K", "\u{212A}"][random.below(6)]
+      if random.randomBelow(3) == 0 { text.reserveCapacity(100) }
+      for _ in 0..<random.randomBelow(3) {
+        text += ["a", "\0", "é", "e\u{301}", "K", "\u{212A}"][random.randomBelow(6)]
       }
       return text
     }
     for _ in 0..<2000 {
-      let prefix = String(repeating: "a", count: random.below(20))
+      let prefix = String(repeating: "a", count: random.randomBelow(20))
       let (left, right) = (text(after: prefix), text(after: prefix))
       let (own, others) = (Array(left.utf8), Array(right.utf8))
-      #expect(left.hasBytes(of: right) == (own == others))
+      #expect(left.hasSameBytes(of: right) == (own == others))
       let order = own == others ? 0 : own.lexicographicallyPrecedes(others) ? -1 : 1
       #expect(left.compareBytes(to: right).signum() == order)
       let part = Array(text(after: "").utf8)

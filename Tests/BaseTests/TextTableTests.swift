@@ -18,8 +18,8 @@ import Testing
 
   @Test func `appended rows keep the earlier column widths`() {
     var table = TextTable.plain
-    #expect(table.append([["long", "a"]]) == "long  a\n")
-    #expect(table.append([["b", "c"]]) == "b     c\n")
+    #expect(table.renderKeepingWidths([["long", "a"]]) == "long  a\n")
+    #expect(table.renderKeepingWidths([["b", "c"]]) == "b     c\n")
   }
 
   @Test func `a bordered table has borders and uppercase headings`() {
@@ -31,7 +31,7 @@ import Testing
       +-------+------+
 
       """
-    #expect(TextTable.bordered(["id", "hash"], [["12345", "7"]]) == text)
-    #expect(TextTable.bordered(["id"], []) == "+----+\n| ID |\n+----+\n")
+    #expect(TextTable.renderWithBorders(["id", "hash"], [["12345", "7"]]) == text)
+    #expect(TextTable.renderWithBorders(["id"], []) == "+----+\n| ID |\n+----+\n")
   }
 }

@@ -25,7 +25,7 @@ func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
       let entries = map.entries.sorted { Bytes($0.key.plainText) < Bytes($1.key.plainText) }
       return ["map", .array(entries.map { [.string($0.plainText), plain($1)] })]
     case .list(let list): return ["list", .array(list.items.map(plain))]
-    case .double(let number): return ["double", .string(Hex.digits(number.bitPattern))]
+    case .double(let number): return ["double", .string(Hex.zeroPadded(number.bitPattern))]
     case .bytes(let bytes): return ["bytes", .string(Hex.encode(bytes))]
     case .int, .uint: return ["number", .string(value.plainText)]
     default: return [.string(value.typeName), .string(value.plainText)]

@@ -2,8 +2,8 @@ import CLICore
 import Testing
 
 @Suite struct `The cluster of an object command` {
-  private static let selections: [ClusterTarget.Selection] = (0..<32).map { bits in
-    var selection = ClusterTarget.Selection()
+  private static let selections: [ClusterTarget.SelectionInputs] = (0..<32).map { bits in
+    var selection = ClusterTarget.SelectionInputs()
     selection.hasKubeconfigFlag = bits & 1 != 0
     selection.hasStoreSettings = bits & 2 != 0
     selection.hasKubeconfigVariable = bits & 4 != 0
@@ -26,14 +26,14 @@ import Testing
   }
 
   @Test func `a host without a store uses KUBECONFIG, or else the default kubeconfig`() {
-    var (variable, file) = (ClusterTarget.Selection(), ClusterTarget.Selection())
+    var (variable, file) = (ClusterTarget.SelectionInputs(), ClusterTarget.SelectionInputs())
     (variable.hasKubeconfigVariable, file.hasDefaultKubeconfig) = (true, true)
     #expect(ClusterTarget(variable) { false } == .api)
     #expect(ClusterTarget(file) { false } == .api)
   }
 
   @Test func `an empty KEELSON_DIR does not lead to the default kubeconfig`() {
-    var selection = ClusterTarget.Selection()
+    var selection = ClusterTarget.SelectionInputs()
     (selection.hasDirectoryVariable, selection.hasDefaultKubeconfig) = (true, true)
     #expect(ClusterTarget(selection) { false } == .store)
   }

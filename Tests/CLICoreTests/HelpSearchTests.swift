@@ -10,7 +10,7 @@ import Testing
         text: "# The store\n\nThree members give high\navailability.\n\nRestore a backup.\n"),
       .init(name: "hosts", aliases: ["ha"], title: "High availability", text: "# Hosts\n"),
     ]
-    return HelpSearch([query]).report("Pages", pages) { $0 }
+    return HelpSearch([query]).formatResults("Pages", pages) { $0 }
   }
 
   @Test func `a search ranks titles first and matches across line breaks, ignoring case`() {
@@ -27,8 +27,8 @@ import Testing
   @Test func `a search ignores filler words and corrects a typo`() {
     #expect(report("how do I restore my backup") != nil)
     let page = HelpSearch.Document(name: "", aliases: [], title: "", text: "Copy the kubeconfig.")
-    #expect(HelpSearch(["copy", "kubeconfg"]).correction(in: [page]) == "copy kubeconfig")
-    #expect(HelpSearch(["kubeconfig"]).correction(in: [page]) == nil)
+    #expect(HelpSearch(["copy", "kubeconfg"]).correctedQuery(in: [page]) == "copy kubeconfig")
+    #expect(HelpSearch(["kubeconfig"]).correctedQuery(in: [page]) == nil)
   }
 
   @Test(arguments: ["members backup", "ackup", "é\u{301}", "(.*"])

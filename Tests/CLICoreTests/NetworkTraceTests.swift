@@ -54,7 +54,7 @@ import Testing
     let scene = NetworkSnapshot(objects, serviceRanges: [try #require(IPRange("10.96.0.0/16"))])
     var responses: [NetworkProbe: NetworkProbe.Response] = [:]
     while true {
-      switch NetworkTrace.outcome(ends, in: scene, responses: responses) {
+      switch NetworkTrace.run(ends, in: scene, responses: responses) {
       case .finished(_, let fault): return fault?.text
       case .needs(let probe):
         let query = URLQuery(Array(probe.target.drop { $0 != "?" }.utf8).dropFirst())

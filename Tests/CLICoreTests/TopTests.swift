@@ -21,21 +21,21 @@ import Testing
       pod(on: "a", cpu: "1"), pod(on: "a", cpu: "250m", phase: "Pending"),
       pod(on: "a", cpu: "8", phase: "Succeeded"), pod(on: "", cpu: "8", phase: "Pending"),
     ]
-    let balance = NodeResourceSummary.all(of: [node("a", cpu: "4")], pods: pods)[0]
+    let balance = NodeResourceSummary.summaries(of: [node("a", cpu: "4")], pods: pods)[0]
     #expect(balance[.cpu] == ResourceTotals(total: 4000, requested: 1250, used: nil, free: 2750))
     #expect(balance[.pods] == ResourceTotals(total: 10, requested: 2, used: 1, free: 8))
   }
 
   @Test func `an overcommitted node does not reduce the free capacity of other nodes`() {
     let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
-    let nodes = NodeResourceSummary.all(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
+    let nodes = NodeResourceSummary.summaries(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
     #expect(
       NodeResourcePool(nodes: nodes)[.cpu]
         == ResourceTotals(total: 3000, requested: .max, used: nil, free: 2000))
   }
 
   @Test func `the usage of a host with several nodes is counted once`() {
-    var measured = Measurements()
+    var measured = UsageMeasurements()
     for name: JSONValue in ["a", "b", "c"] {
       measured.add(metrics: ["metadata": ["name": name], "usage": ["cpu": "1", "memory": "1Gi"]])
     }
@@ -43,9 +43,9 @@ import Testing
       node("a", cpu: "4", boot: "x"), node("b", cpu: "4", boot: "x"), node("c", cpu: "2"),
     ]
     let pool = NodeResourcePool(
-      nodes: NodeResourceSummary.all(of: nodes, pods: [], measured: measured))
+      nodes: NodeResourceSummary.summaries(of: nodes, pods: [], measured: measured))
     #expect(pool[.cpu] == ResourceTotals(total: 10_000, requested: 0, used: 2000, free: 10_000))
-    #expect(pool.physical(.cpu) == 6000 && pool.physical(.pods) == 30)
+    #expect(pool.physicalTotal(.cpu) == 6000 && pool.physicalTotal(.pods) == 30)
     #expect(pool.sharedHosts == [["a", "b"]])
   }
 
@@ -56,7 +56,7 @@ import Testing
 
   @Test func `amounts are formatted in Kubernetes units`() {
     let sizes: [Int64?] = [nil, 0, 1023, 1536, 640 << 20, .max]
-    #expect(sizes.map(TopResource.memory.text) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
-    #expect([250, 2000, 2500].map(TopResource.cpu.text) == ["250m", "2", "2500m"])
+    #expect(sizes.map(TopResource.memory.formatAmount) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
+    #expect([250, 2000, 2500].map(TopResource.cpu.formatAmount) == ["250m", "2", "2500m"])
   }
 }

@@ -10,7 +10,7 @@ import Testing
 @Suite struct `The arguments of keelson undo` {
   /// Builds a query with a kubeconfig whose namespace is `team`. Nothing is sent.
   func parameters(_ line: String) throws -> [String: String] {
-    let path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    let path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomUInt64())"
     let ca = try CertificateAuthority.create(
       commonName: "test", now: Machine.wallTime(), validity: .seconds(3600)
     ).certificate.pem()
@@ -41,12 +41,12 @@ import Testing
   @Test(arguments: ["--user=", "--since=", "--namespace=", "deploy/", "/web"])
   func `an empty value, as from an unset shell variable, does not widen the selection`(line: String)
   {
-    #expect(throws: BadFlag.self) { try parameters(line) }
+    #expect(throws: InvalidFlagError.self) { try parameters(line) }
   }
 
   @Test(arguments: ["deploy/a deploy/b", "deploy a b", "deploy/web -A", "-A -n shop"])
   func `an ambiguous selection is rejected`(line: String) {
-    #expect(throws: BadFlag.self) { try parameters(line) }
+    #expect(throws: InvalidFlagError.self) { try parameters(line) }
   }
 
   @Test(arguments: [
@@ -64,13 +64,13 @@ import Testing
 
   @Test(arguments: ["90m", "2d", "977", "2026-12-31T20:30:00Z"])
   func `a point that does not depend on the time zone is sent unchanged`(text: String) throws {
-    #expect(try HistoryQuery.point(text) == text)
+    #expect(try HistoryQuery.normalizedTimeArgument(text) == text)
   }
 
   @Test func `a local time is converted to RFC 3339, and an invalid one is rejected`() throws {
-    let local = try #require(WallTime(rfc3339: HistoryQuery.point("2026-12-31 20:30")))
+    let local = try #require(WallTime(rfc3339: HistoryQuery.normalizedTimeArgument("2026-12-31 20:30")))
     let utc = try #require(WallTime(rfc3339: "2026-12-31T20:30:00Z"))
     #expect(abs(local.milliseconds - utc.milliseconds) <= 14 * 3_600_000)
-    #expect(throws: BadFlag.self) { try HistoryQuery.point("25:61") }
+    #expect(throws: InvalidFlagError.self) { try HistoryQuery.normalizedTimeArgument("25:61") }
   }
 }

@@ -15,9 +15,9 @@ import Testing
   func random(_ random: inout PRNG, depth: Int = 3) -> JSONObject {
     var json = JSONObject()
     for name in ["a", "b", "c"] {
-      switch random.below(depth == 0 ? 2 : 4) {
+      switch random.randomBelow(depth == 0 ? 2 : 4) {
       case 0: break
-      case 1: json[name] = .number(Int64(random.below(2)))
+      case 1: json[name] = .number(Int64(random.randomBelow(2)))
       case 2: json[name] = .object(self.random(&random, depth: depth - 1))
       default:
         let members = self.random(&random, depth: depth - 1).members.shuffled(using: &random)
@@ -47,7 +47,7 @@ import Testing
     text: String, plural: String, counts: Bool
   ) {
     let digests = ["1", "2"].map {
-      HistoryDigest.text(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
+      HistoryDigest.contentHash(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
     }
     #expect((digests[0] != digests[1]) == counts)
   }
@@ -109,7 +109,7 @@ import Testing
     let (names, values): ([String], [JSONValue?]) = (["a", "b", "c"], [nil, 1, 2, [3]])
     for _ in 0..<2000 {
       var versions = [JSONObject](repeating: object(["fixed": 0]), count: 3)
-      for index in 0..<9 { versions[index / 3][names[index % 3]] = values[generator.below(4)] }
+      for index in 0..<9 { versions[index / 3][names[index % 3]] = values[generator.randomBelow(4)] }
       let (before, after, current) = (versions[0], versions[1], versions[2])
       let nested = versions.map { object(["spec": .object($0)]) }
       var reversal = FieldReversal()
@@ -154,7 +154,7 @@ import Testing
       ]
       return object(["metadata": metadata, "spec": ["replicas": number], "status": ["n": number]])
     }
-    #expect(FieldChange.declared(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"])
+    #expect(FieldChange.declaredChanges(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"])
   }
 
   @Test func `the data and the annotations of a Secret are hidden`() {

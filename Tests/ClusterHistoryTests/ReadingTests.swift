@@ -45,7 +45,7 @@ import Testing
     let key = HistoryLog.key("shop/a")
     var stored = KeyValue(key: key, modRevision: end)
     stored.value = Bytes(JSONValue.object(try #require(history[.configMap, "a"])).text())
-    try history.log.observe([stored], at: end, now: history.now)
+    try history.log.recordListPage([stored], at: end, now: history.now)
     try history.log.finishList(of: [key], at: end, now: history.now)
     #expect(try value(at: "\(start)") == "1" && value(at: "\(end)") == "3")
     #expect(errorCode(at: "\(missed)") == 410 && errorCode(at: "5m") == 410)

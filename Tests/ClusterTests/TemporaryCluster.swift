@@ -12,7 +12,7 @@ final class TemporaryCluster: Sendable {
   private let root: String
 
   init() throws {
-    root = try resolvedDirectory("/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())")
+    root = try resolvedDirectory("/tmp/keelson-test-\(Machine.processID)-\(Machine.randomUInt64())")
     directory = try ClusterDirectory(root + "/cluster")
     try directory.create()
   }
@@ -42,7 +42,7 @@ func expectError<Value>(
     _ = try body()
     Issue.record("no error was thrown", sourceLocation: sourceLocation)
   } catch {
-    let message = (error as? BadFlag)?.message ?? "\(error)"
+    let message = (error as? InvalidFlagError)?.message ?? "\(error)"
     #expect(message.contains(text), sourceLocation: sourceLocation)
   }
 }
@@ -104,12 +104,12 @@ extension ClusterPlan {
   /// Returns the plan of a cluster with random processes and settings.
   static func generated(seed: UInt64) -> ClusterPlan {
     var random = PRNG(seed: seed)
-    func flip() -> Bool { random.below(2) == 0 }
+    func flip() -> Bool { random.randomBelow(2) == 0 }
     var plan = singleHost(
-      members: 1 + 2 * random.below(3), nodes: 1 + random.below(3), apiServers: 1 + random.below(3))
+      members: 1 + 2 * random.randomBelow(3), nodes: 1 + random.randomBelow(3), apiServers: 1 + random.randomBelow(3))
     if flip() {
       let roles: [HostRoles] = [.all, .node, .store, .controlPlane, [.store, .controlPlane]]
-      let host = Host.sample(3, roles[random.below(roles.count)])
+      let host = Host.sample(3, roles[random.randomBelow(roles.count)])
       plan = of(host, servers: [.sample(1), .sample(2)] + (host.roles.isServer ? [host] : []))
       if flip() { plan.membership?.apiAddress = IPv4Address("192.0.2.100") }
       if flip() { plan.membership?.apiNames = ["api.example.com"] }
@@ -123,7 +123,7 @@ extension ClusterPlan {
     (plan.network.isOn, plan.network.hostNodeCount) = (flip(), 1)
     (plan.network.enforcesPolicies, plan.network.addsFirewallRules) = (flip(), flip())
     if flip() { plan.network.ipv6 = IPv6Plan() }
-    if flip() { plan.setValues(["overlay": "vxlan", "proxy-mode": "nftables"]) }
+    if flip() { plan.setSettingValues(["overlay": "vxlan", "proxy-mode": "nftables"]) }
     if flip() { plan.network.stubDomains = ["corp.example=192.0.2.53"] }
     if flip() { plan.storeQuotaBytes = 8 << 30 }
     if flip() { plan.certificateValidity.leafValidity = .seconds(86_400) }

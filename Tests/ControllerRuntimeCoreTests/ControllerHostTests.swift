@@ -12,14 +12,14 @@ private struct Reaper: Controller {
   let collections = [pods]
   var reconciled: [String] = []
 
-  func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     new.map { [.key($0.key)] } ?? []
   }
 
   mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    var step = ControllerStep()
+    var step = ReconcileResult()
     guard case .key(.object(let pod)) = key, cache.view[pod] != nil else { return step }
     reconciled.append(pod.name)
     step.plans[pod.name] = [.delete(Self.pods.address(of: pod.name, in: pod.namespace))]
@@ -31,11 +31,11 @@ private struct Reaper: Controller {
   private var host = ControllerHost(Reaper(), seed: 1)
   private var now = Instant(nanoseconds: 0)
 
-  private func pod(_ name: String) -> JSONValue { Reaper.pods.address(of: name, in: "a").object() }
+  private func pod(_ name: String) -> JSONValue { Reaper.pods.address(of: name, in: "a").makeObject() }
 
   /// Returns the subjects of the plans that start.
   private mutating func run() -> [String] {
-    host.reconcile(at: Moment(instant: now, wall: WallTime(milliseconds: 0))).compactMap {
+    host.reconcile(at: ClockReading(instant: now, wall: WallTime(milliseconds: 0))).compactMap {
       if case .write(_, let subject, _) = $0 { subject } else { nil }
     }
   }
@@ -51,7 +51,7 @@ private struct Reaper: Controller {
     host.handle(.changed(pod("z")), of: Reaper.pods)
     _ = run()
     #expect(host.decisions.reconciled == ["x", "y", "z"])
-    #expect(host.nextDue(now: now) == nil)
+    #expect(host.nextReconcileTime(now: now) == nil)
   }
 
   @Test mutating func `reconciles a key again if its plan was dropped`() {
@@ -71,7 +71,7 @@ private struct Reaper: Controller {
     finishPlan("x", failure: APIFailure("quota", status: 403))
     host.handle(.changed(pod("y")), of: Reaper.pods)
     #expect(run() == ["y"])
-    now = try #require(host.nextDue(now: now))
+    now = try #require(host.nextReconcileTime(now: now))
     #expect(run() == ["x"])
   }
 

@@ -165,8 +165,8 @@ import Testing
     var rejectedCount = 0
     for _ in 0..<500 {
       var bytes = pem
-      for _ in 0...generator.below(5) {
-        bytes[generator.below(bytes.count)] = UInt8(truncatingIfNeeded: generator.next())
+      for _ in 0...generator.randomBelow(5) {
+        bytes[generator.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: generator.next())
       }
       do {
         _ = try Certificate(pem: Bytes(bytes)).identity

@@ -14,9 +14,9 @@ final class OpenSSLTool {
 
   init() throws {
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
-    guard let program = Process.find("openssl", path: path) else { throw Missing() }
+    guard let program = Process.findExecutable("openssl", path: path) else { throw Missing() }
     self.program = program
-    directory = "/tmp/keelson-crypto-\(Machine.processID)-\(Machine.randomWord())"
+    directory = "/tmp/keelson-crypto-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(directory)
   }
 

@@ -41,9 +41,9 @@ import Testing
     _ client: TLSSession, _ server: TLSSession, part: Int = .max
   ) throws {
     for _ in 0..<10 {
-      let clientIsOpen = try client.handshake()
+      let clientIsOpen = try client.advanceHandshake()
       try transfer(client, server, part: part)
-      let serverIsOpen = try server.handshake()
+      let serverIsOpen = try server.advanceHandshake()
       try transfer(server, client, part: part)
       if clientIsOpen && serverIsOpen { return }
     }
@@ -57,7 +57,7 @@ import Testing
     while !rest.isEmpty {
       target.receive(rest.prefix(part))
       rest = rest.dropFirst(part)
-      if target.state == .handshaking, !rest.isEmpty { _ = try target.handshake() }
+      if target.state == .handshaking, !rest.isEmpty { _ = try target.advanceHandshake() }
     }
   }
 
@@ -174,16 +174,16 @@ import Testing
     for _ in 0..<150 {
       let server = try serverContext.makeSession()
       let client = try clientContext.makeSession(serverName: "localhost")
-      var turnToBreak = generator.below(3)
+      var turnToBreak = generator.randomBelow(3)
       var sessions = (source: client, target: server)
       for _ in 0..<8 {
         do {
-          _ = try sessions.source.handshake()
+          _ = try sessions.source.advanceHandshake()
           var buffer = ByteBuffer()
           sessions.source.takeOutput(into: &buffer)
           var bytes = buffer.take().array
           if turnToBreak == 0, !bytes.isEmpty {
-            bytes[generator.below(bytes.count)] ^= UInt8(1 + generator.below(255))
+            bytes[generator.randomBelow(bytes.count)] ^= UInt8(1 + generator.randomBelow(255))
           }
           turnToBreak -= 1
           sessions.target.receive(Bytes(bytes))

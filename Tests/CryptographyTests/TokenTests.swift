@@ -50,7 +50,7 @@ import Testing
 
   @Test func `the RFC 7515 example token is verified with the example key`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
-    let claims = try JSONValue(parsing: verifier.claims(of: Self.rfcToken))
+    let claims = try JSONValue(parsing: verifier.verifiedClaims(of: Self.rfcToken))
     #expect(claims["iss"]?.string == "joe")
     #expect(claims["exp"]?.int64 == 1_300_819_380)
   }
@@ -58,7 +58,7 @@ import Testing
   /// x and y of the key in RFC 7515 appendix A.3.1.
   @Test func `the key set encodes the RFC 7515 example key as in the RFC`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
-    let key = try JSONValue(parsing: verifier.keySet())["keys"]?[0]
+    let key = try JSONValue(parsing: verifier.jwkSet())["keys"]?[0]
     #expect(key?["x"] == "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU")
     #expect(key?["y"] == "x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0")
     #expect(key?["kty"] == "EC" && key?["crv"] == "P-256" && key?["alg"] == "ES256")
@@ -69,23 +69,23 @@ import Testing
     let key = try PublicKey(pem: Self.foreignKey)
     #expect(try key.tokenKeyID() == Self.foreignKeyID)
     let other = try PublicKey(pem: Self.rfcKey)
-    let claims = try TokenVerifier([other, key]).claims(of: Self.foreignToken)
+    let claims = try TokenVerifier([other, key]).verifiedClaims(of: Self.foreignToken)
     #expect(
       try JSONValue(parsing: claims)["sub"]?.string == "system:serviceaccount:default:default")
     // The RFC's token has no key ID, so each key is tried.
-    #expect(throws: Never.self) { try TokenVerifier([key, other]).claims(of: Self.rfcToken) }
+    #expect(throws: Never.self) { try TokenVerifier([key, other]).verifiedClaims(of: Self.rfcToken) }
     #expect(throws: TokenError.unknownKey(Self.foreignKeyID)) {
-      try TokenVerifier([other]).claims(of: Self.foreignToken)
+      try TokenVerifier([other]).verifiedClaims(of: Self.foreignToken)
     }
     #expect(throws: TokenError.badSignature) {
-      try TokenVerifier([key]).claims(of: Self.rfcToken)
+      try TokenVerifier([key]).verifiedClaims(of: Self.rfcToken)
     }
   }
 
   @Test func `openssl verifies the signature of a token`() throws {
     let tool = try OpenSSLTool()
     let key = try PrivateKey.generate()
-    let token = try TokenSigner(key).token(claims: #"{"sub":"alice"}"#)
+    let token = try TokenSigner(key).signToken(claims: #"{"sub":"alice"}"#)
     let parts = token.split(separator: ".").map(String.init)
     let signature = try #require(Base64.decodeURL(parts[2]))
     #expect(signature.count == 64)
@@ -115,33 +115,33 @@ import Testing
     let new = try PrivateKey.generate()
     let verifier = try TokenVerifier([PublicKey(of: new), PublicKey(of: old)])
     for key in [old, new] {
-      let token = try TokenSigner(key).token(claims: "{}")
-      #expect(try verifier.claims(of: token) == "{}")
+      let token = try TokenSigner(key).signToken(claims: "{}")
+      #expect(try verifier.verifiedClaims(of: token) == "{}")
     }
-    let token = try TokenSigner(old).token(claims: "{}")
+    let token = try TokenSigner(old).signToken(claims: "{}")
     #expect(throws: TokenError.self) {
-      try TokenVerifier([PublicKey(of: new)]).claims(of: token)
+      try TokenVerifier([PublicKey(of: new)]).verifiedClaims(of: token)
     }
   }
 
   @Test func `a token with another algorithm or without a signature is rejected`() throws {
     let verifier = try TokenVerifier([PublicKey(pem: Self.rfcKey)])
     #expect(throws: TokenError.unsupportedAlgorithm("HS256")) {
-      try verifier.claims(of: Self.symmetricToken)
+      try verifier.verifiedClaims(of: Self.symmetricToken)
     }
     // {"alg":"none"}
     #expect(throws: TokenError.unsupportedAlgorithm("none")) {
-      try verifier.claims(of: "eyJhbGciOiJub25lIn0.e30.")
+      try verifier.verifiedClaims(of: "eyJhbGciOiJub25lIn0.e30.")
     }
     for token in ["", ".", "..", "a.b.c", "e30.e30", "e30.e30.e30.e30", "W10.e30.e30"] {
-      #expect(throws: TokenError.malformed) { try verifier.claims(of: token) }
+      #expect(throws: TokenError.malformed) { try verifier.verifiedClaims(of: token) }
     }
     // {"alg":"ES256","crit":["x"]}
     #expect(throws: TokenError.malformed) {
-      try verifier.claims(of: "eyJhbGciOiJFUzI1NiIsImNyaXQiOlsieCJdfQ.e30.e30")
+      try verifier.verifiedClaims(of: "eyJhbGciOiJFUzI1NiIsImNyaXQiOlsieCJdfQ.e30.e30")
     }
     #expect(throws: TokenError.malformed) {
-      try verifier.claims(of: String(repeating: "a", count: 1 << 20))
+      try verifier.verifiedClaims(of: String(repeating: "a", count: 1 << 20))
     }
   }
 
@@ -151,9 +151,9 @@ import Testing
     var random = PRNG(seed: 7)
     for index in bytes.indices {
       var changed = bytes
-      repeat { changed[index] = UInt8(33 + random.below(94)) } while changed == bytes
+      repeat { changed[index] = UInt8(33 + random.randomBelow(94)) } while changed == bytes
       let token = String(decoding: changed, as: UTF8.self)
-      #expect(throws: TokenError.self) { try verifier.claims(of: token) }
+      #expect(throws: TokenError.self) { try verifier.verifiedClaims(of: token) }
     }
   }
 

@@ -66,9 +66,9 @@ import Testing
     let caller = try context.makeSession(serverName: "localhost")
     let taker = try TLSContext(.server(server, trustedFile: trusted)).makeSession()
     for _ in 0..<6 {
-      let isOpen = try caller.handshake()
+      let isOpen = try caller.advanceHandshake()
       Self.transfer(caller, taker)
-      let isTaken = try taker.handshake()
+      let isTaken = try taker.advanceHandshake()
       Self.transfer(taker, caller)
       if isOpen && isTaken { return taker.peer?.commonName }
     }

@@ -96,9 +96,9 @@ import Testing
     var readCount = 0
     for round in 0..<20_000 {
       var octets = samples[round % 2]
-      for _ in 0...random.below(3) {
-        let (place, octet) = (random.below(octets.count), UInt8(random.next() & 255))
-        switch random.below(6) {
+      for _ in 0...random.randomBelow(3) {
+        let (place, octet) = (random.randomBelow(octets.count), UInt8(random.next() & 255))
+        switch random.randomBelow(6) {
         case 0: octets.remove(at: place)
         case 1: octets.insert(octet, at: place)
         case 2: octets[place] = 0xC0
@@ -127,10 +127,10 @@ import Testing
   @Test func `a TCP stream yields the same messages however it is split`() throws {
     let stream = try bytes("0002 6162 0000 0001 63 0005 64")
     for cut in 0...stream.count {
-      var (frames, found) = (DNSFrames(), [String]())
+      var (frames, found) = (DNSStreamFramer(), [String]())
       for part in [stream.prefix(cut), stream.dropFirst(cut)] {
         frames.append(part)
-        while let message = frames.next() { found.append(message.text) }
+        while let message = frames.nextMessage() { found.append(message.text) }
       }
       #expect(found == ["ab", "", "c"])
     }

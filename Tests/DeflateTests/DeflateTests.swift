@@ -14,9 +14,9 @@ import Testing
   private static let mixture: Bytes = {
     var random = PRNG(seed: 1)
     var bytes = objects.array
-    bytes += (0..<140_000).map { _ in UInt8(random.below(256) as Int) }
+    bytes += (0..<140_000).map { _ in UInt8(random.randomBelow(256) as Int) }
     for length in 3...300 {
-      let distance = 1 + random.below(1 << (length % 16) as Int)
+      let distance = 1 + random.randomBelow(1 << (length % 16) as Int)
       for _ in 0..<length { bytes.append(bytes[bytes.count - distance]) }
     }
     return Bytes(bytes + (0..<70_000).map { _ in UInt8(random.next().trailingZeroBitCount) })
@@ -26,7 +26,7 @@ import Testing
     var random = PRNG(seed: 2)
     var (rest, parts) = (bytes, [Bytes]())
     while !rest.isEmpty {
-      let part = rest.prefix(random.below(2 << random.below(bitsMax)))
+      let part = rest.prefix(random.randomBelow(2 << random.randomBelow(bitsMax)))
       parts.append(part)
       rest = rest.dropFirst(part.count)
     }
@@ -106,8 +106,8 @@ import Testing
     var random = PRNG(seed: 3)
     for _ in 0..<10_000 {
       var damaged = packed
-      for _ in 0...random.below(3 as Int) {
-        damaged[random.below(damaged.count)] ^= 1 << random.below(8 as Int)
+      for _ in 0...random.randomBelow(3 as Int) {
+        damaged[random.randomBelow(damaged.count)] ^= 1 << random.randomBelow(8 as Int)
       }
       if let read = try? Inflater.inflate(Bytes(damaged), .gzip, bytesMax: 2_000) {
         #expect(read == text)

@@ -11,7 +11,7 @@ private struct Echo: Core {
 
   private var due: Instant?
 
-  mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     for event in events {
       switch event {
       case .word(let word): effects.append(.emit(word))
@@ -39,7 +39,7 @@ private struct Echo: Core {
     host.setEffectHandler { [unowned host] effect in
       switch effect {
       case .emit(let word): emitted.append(word)
-      case .wake(let due): host.wake(at: due)
+      case .wake(let due): host.scheduleTick(at: due)
       }
     }
     let began = Machine.now()
@@ -63,7 +63,7 @@ private struct Echo: Core {
         emitted.append(word)
         // An event that an effect causes is processed after it, in the same loop iteration.
         if word == "again" { host.enqueue(.word("answer")) }
-      case .wake(let due): host.wake(at: due)
+      case .wake(let due): host.scheduleTick(at: due)
       }
     }
     host.enqueue(.wait(.seconds(60)))

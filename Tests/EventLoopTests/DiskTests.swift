@@ -14,7 +14,7 @@ import Testing
   }
 
   init() throws {
-    root = "/tmp/keelson-disk-\(Machine.processID)-\(Machine.randomWord())"
+    root = "/tmp/keelson-disk-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(root)
     loop = try EventLoop()
     let outcomes = Outcomes()
@@ -92,13 +92,13 @@ import Testing
 
   @Test func `a full disk causes a noSpace error`() throws {
     // full(4): every write to it fails with ENOSPC.
-    try Files.makeLink(root + "/full", to: "/dev/full")
+    try Files.makeSymbolicLink(root + "/full", to: "/dev/full")
     #expect(run([.write("full", offset: 0, "x")]) == .noSpace("full"))
   }
 
   @Test func `an I/O error is reported with the kernel's errno`() throws {
     // proc(5): address 0 of this process is unmapped, so access to it fails with EIO.
-    try Files.makeLink(root + "/broken", to: "/proc/self/mem")
+    try Files.makeSymbolicLink(root + "/broken", to: "/proc/self/mem")
     #expect(
       run([.write("broken", offset: 0, "x")])
         == .failed("broken", errno: Errno.inputOutput.rawValue))

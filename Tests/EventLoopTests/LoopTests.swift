@@ -168,7 +168,7 @@ import Testing
     let source = CountingSource()
     try loop.register(pipe.reader.rawValue, .readable, source)
     #expect(finishes(loop) { source.count == 3 })
-    loop.update(pipe.reader.rawValue, [])
+    loop.updateInterest(pipe.reader.rawValue, [])
     let before = source.count
     #expect(!loop.run(atMost: .milliseconds(50)) { source.count > before })
     loop.deregister(pipe.reader.rawValue)
@@ -260,7 +260,7 @@ import Testing
 
 private final class CountingSource: EventSource {
   var count = 0
-  func ready(_ readiness: Epoll.Readiness) { count += 1 }
+  func handleReadiness(_ readiness: Epoll.Readiness) { count += 1 }
 }
 
 private actor LoopActor {

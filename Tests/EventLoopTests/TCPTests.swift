@@ -93,11 +93,11 @@ import Testing
     let all = ["0.0.0.0", "::", "::1"].compactMap { SocketHost($0) }.map {
       SocketAddress($0, port: port)
     }
-    #expect(all[0].families(beside: [all[0]]) == .both)
-    #expect(all[1].families(beside: all) == .addressFamilyOnly)
-    #expect(all[1].families(beside: [SocketAddress(.anyV4, port: port &+ 1)]) == .both)
-    let first = try Socket.listen(on: all[0], families: all[0].families(beside: all))
-    let second = try Socket.listen(on: all[1], families: all[1].families(beside: all))
+    #expect(all[0].listeningFamilies(beside: [all[0]]) == .both)
+    #expect(all[1].listeningFamilies(beside: all) == .addressFamilyOnly)
+    #expect(all[1].listeningFamilies(beside: [SocketAddress(.anyV4, port: port &+ 1)]) == .both)
+    let first = try Socket.listen(on: all[0], families: all[0].listeningFamilies(beside: all))
+    let second = try Socket.listen(on: all[1], families: all[1].listeningFamilies(beside: all))
     #expect(try first.localAddress() == all[0] && second.localAddress() == all[1])
   }
 

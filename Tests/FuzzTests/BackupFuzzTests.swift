@@ -36,8 +36,8 @@ private struct Cipher: BackupCipher {
     var expected: [UInt8] = []
     let long = "volumes/" + String(repeating: "x", count: 120)
     for path in [BackupFormat.snapshotPath, "cluster/cluster.json", long] {
-      let contents = mutation.noise(mutation.random.below(1200))
-      try encoder.begin(path)
+      let contents = mutation.noise(mutation.random.randomBelow(1200))
+      try encoder.beginEntry(path)
       encoder.write(Bytes(contents))
       expected += Array(path.utf8) + contents
     }

@@ -56,8 +56,8 @@ import Testing
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
       var valid: [UInt8] = []
-      for _ in 0..<mutation.random.below(5) {
-        let body = mutation.noise(mutation.random.below(200))
+      for _ in 0..<mutation.random.randomBelow(5) {
+        let body = mutation.noise(mutation.random.randomBelow(200))
         valid += [0, 0, 0, 0, UInt8(body.count)] + body
       }
       let bytes = mutation.damage(valid)

@@ -9,19 +9,19 @@ enum Conversation {
     var client = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
     client.receive(Bytes([0, 0, 0, 4, 0, 0, 0, 0, 0]), into: &events)
-    for _ in 0..<1 + random.below(12) {
+    for _ in 0..<1 + random.randomBelow(12) {
       guard let stream = client.openStream() else { break }
       var fields = GRPCRequest.headers(path: "/a.B/C", authority: "a", scheme: "http")
-      for _ in 0..<random.below(4) {
-        fields.append(Bytes("x-\(random.below(9))"), Bytes(String(random.next())))
+      for _ in 0..<random.randomBelow(4) {
+        fields.append(Bytes("x-\(random.randomBelow(9))"), Bytes(String(random.next())))
       }
-      client.sendHeaders(stream: stream, fields, endStream: random.chance(Ratio(1, in: 5)))
-      for _ in 0..<random.below(3) where !client.isCongested(stream: stream) {
-        let count = random.below(random.chance(Ratio(1, in: 9)) ? 30_000 : 300)
+      client.sendHeaders(stream: stream, fields, endStream: random.randomBool(Probability(1, in: 5)))
+      for _ in 0..<random.randomBelow(3) where !client.isCongested(stream: stream) {
+        let count = random.randomBelow(random.randomBool(Probability(1, in: 9)) ? 30_000 : 300)
         if client.isEnded(stream: stream) { break }
         client.sendMessage(stream: stream, Bytes([UInt8](repeating: 7, count: count)))
       }
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0: client.reset(stream: stream, .cancel)
       case 1: client.ping(random.next())
       default: break
@@ -40,15 +40,15 @@ enum Conversation {
     server.receive(Bytes(drain(&client)), into: &events)
     for number in 0..<8 {
       let stream = UInt32(2 * number + 1)
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0: server.sendStatus(stream: stream, GRPCStatus(.unavailable, "later"))
       case 1: server.reset(stream: stream, .refusedStream)
       default:
-        let count = random.below(random.chance(Ratio(1, in: 5)) ? 40_000 : 300)
+        let count = random.randomBelow(random.randomBool(Probability(1, in: 5)) ? 40_000 : 300)
         server.sendUnaryResponse(stream: stream, Bytes([UInt8](repeating: 7, count: count)))
       }
     }
-    if random.chance(Ratio(1, in: 4)) { server.goAway(.noError) }
+    if random.randomBool(Probability(1, in: 4)) { server.goAway(.noError) }
     return drain(&server)
   }
 
@@ -69,14 +69,14 @@ enum Conversation {
   /// Returns frames of random types with valid framing.
   static func randomFrames(_ mutation: inout Mutation) -> [UInt8] {
     var bytes: [UInt8] = []
-    for _ in 0..<1 + mutation.random.below(30) {
-      let length = [0, 4, 5, 6, 8, 12, 50][mutation.random.below(7)]
+    for _ in 0..<1 + mutation.random.randomBelow(30) {
+      let length = [0, 4, 5, 6, 8, 12, 50][mutation.random.randomBelow(7)]
       let payload =
-        mutation.random.chance(Ratio(1, in: 3))
+        mutation.random.randomBool(Probability(1, in: 3))
         ? Array([0x83, 0x86, 0x84].prefix(length)) : mutation.noise(length)
-      let flags = UInt8([0, 1, 4, 5, 8, 0x20, 0x2D][mutation.random.below(7)])
-      bytes += [0, 0, UInt8(payload.count), UInt8(mutation.random.below(11)), flags]
-      bytes += [0, 0, 0, UInt8(mutation.random.below(8))] + payload
+      let flags = UInt8([0, 1, 4, 5, 8, 0x20, 0x2D][mutation.random.randomBelow(7)])
+      bytes += [0, 0, UInt8(payload.count), UInt8(mutation.random.randomBelow(11)), flags]
+      bytes += [0, 0, 0, UInt8(mutation.random.randomBelow(8))] + payload
     }
     return bytes
   }
@@ -204,8 +204,8 @@ enum Conversation {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     for _ in 0..<200 {
       var fields = HeaderFields()
-      for _ in 0..<mutation.random.below(10) {
-        fields.append(Bytes(mutation.noise(mutation.random.below(20))), Bytes(mutation.noise(9)))
+      for _ in 0..<mutation.random.randomBelow(10) {
+        fields.append(Bytes(mutation.noise(mutation.random.randomBelow(20))), Bytes(mutation.noise(9)))
       }
       var block = HPACKEncoder.encode(fields).array
       // Add some literals to the table, so that later indices are valid.
@@ -226,10 +226,10 @@ enum Conversation {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     for _ in 0..<100 {
       var fields = HeaderFields()
-      for _ in 0..<mutation.random.below(10) {
+      for _ in 0..<mutation.random.randomBelow(10) {
         fields.append(
-          Bytes(mutation.noise(mutation.random.below(20))),
-          Bytes(mutation.noise(mutation.random.below(300))))
+          Bytes(mutation.noise(mutation.random.randomBelow(20))),
+          Bytes(mutation.noise(mutation.random.randomBelow(300))))
       }
       #expect(try decoder.decode(HPACKEncoder.encode(fields)).fields == fields)
     }

@@ -19,31 +19,31 @@ struct Mutation {
   /// Applies up to eight mutations. Sometimes it applies none, so that valid input is tested too.
   mutating func damage(_ input: [UInt8]) -> [UInt8] {
     var bytes = input
-    for _ in 0..<random.below(9) { damageOnce(&bytes) }
+    for _ in 0..<random.randomBelow(9) { damageOnce(&bytes) }
     return bytes
   }
 
   private mutating func damageOnce(_ bytes: inout [UInt8]) {
     guard !bytes.isEmpty else {
-      bytes = noise(random.below(64))
+      bytes = noise(random.randomBelow(64))
       return
     }
-    let position = random.below(bytes.count)
-    let end = min(bytes.count, position + 1 + random.below(40))
-    switch random.below(8) {
-    case 0: bytes[position] ^= 1 << UInt8(random.below(8))
-    case 1: bytes[position] = [0, 1, 0x7F, 0x80, 0xFE, 0xFF][random.below(6)]
+    let position = random.randomBelow(bytes.count)
+    let end = min(bytes.count, position + 1 + random.randomBelow(40))
+    switch random.randomBelow(8) {
+    case 0: bytes[position] ^= 1 << UInt8(random.randomBelow(8))
+    case 1: bytes[position] = [0, 1, 0x7F, 0x80, 0xFE, 0xFF][random.randomBelow(6)]
     case 2: bytes.removeSubrange(position...)
     case 3: bytes.removeSubrange(position..<end)
-    case 4: bytes.insert(contentsOf: noise(1 + random.below(20)), at: position)
-    case 5: bytes.insert(contentsOf: Array(bytes[position..<end]), at: random.below(bytes.count))
+    case 4: bytes.insert(contentsOf: noise(1 + random.randomBelow(20)), at: position)
+    case 5: bytes.insert(contentsOf: Array(bytes[position..<end]), at: random.randomBelow(bytes.count))
     case 6: for offset in position..<end { bytes[offset] = 0xFF }
-    default: for offset in position..<end { bytes[offset] = UInt8(random.below(256)) }
+    default: for offset in position..<end { bytes[offset] = UInt8(random.randomBelow(256)) }
     }
   }
 
   mutating func noise(_ count: Int) -> [UInt8] {
-    (0..<count).map { _ in UInt8(random.below(256)) }
+    (0..<count).map { _ in UInt8(random.randomBelow(256)) }
   }
 
   /// Splits `bytes` into pieces of random length.
@@ -51,7 +51,7 @@ struct Mutation {
     var pieces: [Bytes] = []
     var rest = bytes[...]
     while !rest.isEmpty {
-      let piece = rest.prefix(1 + random.below(random.chance(Ratio(1, in: 2)) ? 8 : 4000))
+      let piece = rest.prefix(1 + random.randomBelow(random.randomBool(Probability(1, in: 2)) ? 8 : 4000))
       pieces.append(Bytes(Array(piece)))
       rest = rest.dropFirst(piece.count)
     }

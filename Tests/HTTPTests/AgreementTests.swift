@@ -109,12 +109,12 @@ struct Exchange {
 
   static func fields(_ random: inout PRNG) -> HeaderFields {
     var fields = HeaderFields()
-    for number in 0..<random.below(10) {
-      let length = [0, 1, 10, 40, 300][random.below(5)]
-      let value = (0..<length).map { _ in UInt8(0x21 + random.below(0x5E)) }
-      fields.append(Bytes("x-\(number)-\(random.below(1000))"), Bytes(value))
+    for number in 0..<random.randomBelow(10) {
+      let length = [0, 1, 10, 40, 300][random.randomBelow(5)]
+      let value = (0..<length).map { _ in UInt8(0x21 + random.randomBelow(0x5E)) }
+      fields.append(Bytes("x-\(number)-\(random.randomBelow(1000))"), Bytes(value))
     }
-    if random.chance(Ratio(1, in: 20)) {
+    if random.randomBool(Probability(1, in: 20)) {
       fields.append("x-long", Bytes([UInt8](repeating: 0x7E, count: 20_000)))
     }
     return fields
@@ -207,7 +207,7 @@ struct Exchange {
   private static func start(
     _ stream: UInt32, _ connection: inout HTTP2Connection, _ random: inout PRNG
   ) -> Exchange {
-    let size = [0, 1, 300, 300, 20_000, 150_000][random.below(6)]
+    let size = [0, 1, 300, 300, 20_000, 150_000][random.randomBelow(6)]
     let body = (0..<size).map { _ in UInt8(truncatingIfNeeded: random.next()) }
     let exchange = Exchange(fields: Exchange.fields(&random), body: body)
     var head: HeaderFields = [

@@ -217,7 +217,7 @@ import Testing
   @Test func `the same number of resets over several seconds is allowed`() {
     var server = ServerUnderTest()
     for number in 0..<6000 {
-      if number % 1000 == 0 { server.connection.replenish() }
+      if number % 1000 == 0 { server.connection.replenishAbuseBudgets() }
       let stream = UInt32(2 * number + 1)
       server.receive(frame(1, flags: 0x5, stream: stream, postBlock))
       server.receive(frame(3, stream: stream, [0, 0, 0, 8]))

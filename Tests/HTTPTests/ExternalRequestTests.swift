@@ -21,7 +21,7 @@ import Testing
       "../../../g": "/g", "g/./h": "/b/c/g/h", "g..": "/b/c/g..",
     ]
     for (location, target) in examples {
-      #expect(try URL("http://a/b/c/d;p?q").following(location).target == target)
+      #expect(try URL("http://a/b/c/d;p?q").resolvingLocation(location).target == target)
     }
   }
 

@@ -172,16 +172,16 @@ import Testing
     var server = ServerUnderTest()
     server.receive(
       frame(1, flags: 0x4, stream: 1, postBlock) + frame(1, flags: 0x4, stream: 3, postBlock))
-    server.connection.withholdCredit(stream: 1)
+    server.connection.pauseWindowUpdates(stream: 1)
     let complete = [UInt8](repeating: 1, count: 16_384)
     for _ in 0..<64 { server.receive(frame(0, stream: 1, complete)) }
     for _ in 0..<200 { server.receive(frame(0, stream: 3, complete)) }
     #expect(server.failure == nil)
     #expect(try server.sent().allSatisfy { $0.stream != 1 })
-    server.connection.releaseCredit(stream: 1)
+    server.connection.resumeWindowUpdates(stream: 1)
     #expect(
       try server.sent() == [SeenFrame(type: 8, flags: 0, stream: 1, payload: bigEndian(1 << 20))])
-    server.connection.withholdCredit(stream: 1)
+    server.connection.pauseWindowUpdates(stream: 1)
     for _ in 0..<64 { server.receive(frame(0, stream: 1, complete)) }
     server.receive(frame(0, stream: 1, [1]))
     #expect(server.events.last == .reset(stream: 1, .flowControlError))

@@ -57,7 +57,7 @@ import Testing
     limits.streamWindow = 65_535
     var server = ServerUnderTest(limits: limits)
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
-    server.connection.withholdCredit(stream: 1)
+    server.connection.pauseWindowUpdates(stream: 1)
     for _ in 0..<6 { server.receive(frame(0, stream: 1, Self.payload)) }
     server.events = []
     server.receive(Array(frame(0, stream: 1, Self.payload)[..<9]))

@@ -11,24 +11,24 @@ import Testing
     settings.trustClusterRegistry(trustedFile: "ca", certificateFile: "crt", keyFile: "key")
     let own = settings.endpoints(of: ClusterRegistry.name)
     #expect(own.map(\.url.authority) == ["10.96.0.11:5001"])
-    #expect(!settings.tls(for: own[0].url, from: own[0]).includesSystemRoots)
-    #expect(settings.tls(for: own[0].url, from: own[0]).trustedFile == "ca")
+    #expect(!settings.tlsOptions(for: own[0].url, from: own[0]).includesSystemRoots)
+    #expect(settings.tlsOptions(for: own[0].url, from: own[0]).trustedFile == "ca")
     for other in settings.endpoints(of: "other.example") {
-      #expect(settings.tls(for: other.url, from: other) == RegistrySettings.TLS())
-      #expect(settings.tls(for: other.url, from: own[0]) == RegistrySettings.TLS())
+      #expect(settings.tlsOptions(for: other.url, from: other) == RegistrySettings.TLSOptions())
+      #expect(settings.tlsOptions(for: other.url, from: own[0]) == RegistrySettings.TLSOptions())
     }
   }
 
   @Test(arguments: ["app:1", "team/app:1"])
   func `a short name is kept as it was typed`(name: String) throws {
-    let full = try ClusterRegistry.name(for: ImageReference(name))
+    let full = try ClusterRegistry.qualifiedName(for: ImageReference(name))
     #expect(full.description == "registry.keelson-registry.svc/" + name)
-    #expect(try ClusterRegistry.name(for: full) == full)
+    #expect(try ClusterRegistry.qualifiedName(for: full) == full)
   }
 
   @Test func `a push that names another registry is rejected`() {
     #expect(throws: ImageError.self) {
-      try ClusterRegistry.name(for: ImageReference("other.example/app:1"))
+      try ClusterRegistry.qualifiedName(for: ImageReference("other.example/app:1"))
     }
   }
 }

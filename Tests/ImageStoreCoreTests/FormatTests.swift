@@ -46,27 +46,27 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
 
   @Test func `an index selects the baseline CPU variant, or the error lists its platforms`() throws
   {
-    let reading = try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "amd64"))
-    #expect(reading == .index(chosen: Descriptor(digest: digest(3), sizeBytes: 3)))
+    let reading = try ImageManifest.parse(Bytes(Self.index), for: Platform(architecture: "amd64"))
+    #expect(reading == .index(chosen: BlobDescriptor(digest: digest(3), sizeBytes: 3)))
     let text = errorMessage {
-      try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "arm64"))
+      try ImageManifest.parse(Bytes(Self.index), for: Platform(architecture: "arm64"))
     }
     #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
   }
 
   @Test func `an index falls back to the 32-bit architecture`() throws {
-    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Parsed {
+    func choice(for host: String, among platforms: String...) throws -> ImageManifest.ManifestOrIndex {
       let entries = platforms.enumerated().map { index, platform in
-        let (name, variant) = platform.cut(at: "/")
+        let (name, variant) = platform.splitOnce(at: "/")
         return """
           {"digest":"\(digest(1))","size":\(index),
           "platform":{"architecture":"\(name)","variant":"\(variant ?? "")"}}
           """
       }
       let index = #"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#
-      return try ImageManifest.read(Bytes(index), for: Platform(architecture: host))
+      return try ImageManifest.parse(Bytes(index), for: Platform(architecture: host))
     }
-    let second = ImageManifest.Parsed.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
+    let second = ImageManifest.ManifestOrIndex.index(chosen: BlobDescriptor(digest: digest(1), sizeBytes: 1))
     #expect(try choice(for: "amd64", among: "arm64", "386") == second)
     #expect(try choice(for: "amd64", among: "386", "amd64/v2") == second)
     #expect(try choice(for: "arm64", among: "arm/v6", "arm/v7", "386") == second)
@@ -80,13 +80,13 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       sample[offset] = UInt8(value)
     }
     func interpreter(of file: [UInt8]) -> String? {
-      ELFProgram.interpreter { count, offset in Bytes(file).dropFirst(Int(offset)).prefix(count) }
+      ELFProgram.interpreterPath { count, offset in Bytes(file).dropFirst(Int(offset)).prefix(count) }
     }
     #expect(interpreter(of: sample) == "/lib/ld.so")
     var random = PRNG(seed: 1)
     for _ in 0..<1000 {
       var file = sample
-      for _ in 0...random.below(8) { file[4 + random.below(116)] = [0, 1, 0xFF][random.below(3)] }
+      for _ in 0...random.randomBelow(8) { file[4 + random.randomBelow(116)] = [0, 1, 0xFF][random.randomBelow(3)] }
       #expect((interpreter(of: file)?.utf8.count ?? 0) <= file.count)
     }
   }
@@ -103,13 +103,13 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       #"{"digest":"\#(digest(UInt8($0)))","size":1,\#(fields[$0])}"#
     }
     let index = Bytes(#"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#)
-    let blobs = [3, 4].map { Descriptor(digest: digest($0), sizeBytes: 1) }
-    #expect(try ImageManifest.read(index, for: .host) == .index(chosen: blobs[1]))
-    #expect(try ArchiveIndex.entries(oci: index).map(\.content) == blobs.map { .manifest($0) })
+    let blobs = [3, 4].map { BlobDescriptor(digest: digest($0), sizeBytes: 1) }
+    #expect(try ImageManifest.parse(index, for: .host) == .index(chosen: blobs[1]))
+    #expect(try ArchiveIndex.parseEntries(oci: index).map(\.content) == blobs.map { .manifest($0) })
   }
 
   @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
-    let all = Challenge.parseAll(
+    let all = AuthenticationChallenge.parseAll(
       in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
     #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
     #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
@@ -127,12 +127,12 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       #"{"schemaVersion":2,"manifests":[{"digest":"\#(digest(1))","size":-1}]}"#: "size",
     ]
     for (text, reason) in cases {
-      #expect(errorMessage { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
+      #expect(errorMessage { try ImageManifest.parse(Bytes(text), for: .host) }.contains(reason))
     }
   }
 
   @Test func `a root file system whose type is not layers is rejected`() throws {
-    let blob = Descriptor(digest: digest(1), sizeBytes: 1)
+    let blob = BlobDescriptor(digest: digest(1), sizeBytes: 1)
     func diffIDs(type: String) throws -> [ContentDigest] {
       try ImageConfiguration(Bytes(#"{"rootfs":{"type":"\#(type)","diff_ids":["\#(digest(2))"]}}"#))
         .diffIDs(of: ImageManifest(configuration: blob, layers: [blob]), on: .host)
@@ -144,9 +144,9 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
 
   @Test func `no reader traps on damaged input`() throws {
     let readers: [(String, (Bytes) throws -> Void)] = [
-      (Self.index, { _ = try ImageManifest.read($0, for: .host) }),
-      (Self.index, { _ = try ArchiveIndex.entries(oci: $0) }),
-      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.parseAll(in: $0.name) }),
+      (Self.index, { _ = try ImageManifest.parse($0, for: .host) }),
+      (Self.index, { _ = try ArchiveIndex.parseEntries(oci: $0) }),
+      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = AuthenticationChallenge.parseAll(in: $0.name) }),
       (
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
@@ -160,7 +160,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
         "*.a:1,[::1]:2,10.0.0.0/8",
         { _ = try proxy(for: "http://10.1.1.1", ["HTTP_PROXY": "p", "NO_PROXY": $0.name]) }
       ),
-      (providerConfig, { _ = try CredentialProvider.all(in: $0, file: "f") }),
+      (providerConfig, { _ = try CredentialProvider.parseProviders(in: $0, file: "f") }),
       (
         "Sun, 06 Nov 1994 08:49:37 GMT",
         { _ = RetryPolicy.retryAfter(["retry-after": $0], now: WallTime(milliseconds: 0)) }
@@ -177,9 +177,9 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       try read(Bytes(complete))
       for _ in 0..<1000 {
         var bytes = complete
-        for _ in 0...random.below(3) {
-          let byte = random.chance(Ratio(1, in: 2)) ? complete[random.below(complete.count)] : nil
-          bytes[random.below(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
+        for _ in 0...random.randomBelow(3) {
+          let byte = random.randomBool(Probability(1, in: 2)) ? complete[random.randomBelow(complete.count)] : nil
+          bytes[random.randomBelow(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
         }
         #expect(!errorMessage { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
       }

@@ -6,7 +6,7 @@ import Testing
 
 func proxy(for url: String, _ environment: [String: String]) throws -> HTTPProxy? {
   var settings = RegistrySettings()
-  settings.proxies = HTTPProxies { environment[$0] }
+  settings.proxies = HTTPProxySettings { environment[$0] }
   return try settings.proxy(for: URL(url))
 }
 

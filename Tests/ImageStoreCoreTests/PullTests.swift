@@ -139,7 +139,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   private func delay(after response: RegistryResponse, _ fetch: inout RegistryFetch) throws
     -> Duration
   {
-    try fetch.received(
+    try fetch.handleResponse(
       StatusCode(rawValue: response.status), response.fields, body: response.body, now: now)
   }
 
@@ -164,7 +164,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     ]
     for (responses, url, authorization) in cases {
       var fetch = try fetch(after: responses)
-      let request = fetch.request(storedBytes: 0)
+      let request = fetch.nextRequest(storedBytes: 0)
       #expect(request.url.description == url && request.fields["authorization"] == authorization)
     }
   }
@@ -172,7 +172,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   @Test func `after a redirect, a token is requested without the password`() throws {
     var requesting = try fetch(after: [redirect("//b.io/x"), challenge])
     var granted = try fetch(after: [redirect("//b.io/x"), challenge, token])
-    let sent = [requesting.request(storedBytes: 0), granted.request(storedBytes: 0)]
+    let sent = [requesting.nextRequest(storedBytes: 0), granted.nextRequest(storedBytes: 0)]
     #expect(sent.map { $0.fields["authorization"] } == [nil, "Bearer T"])
     #expect(sent[1].url.description == "https://b.io/x")
     #expect(granted.authorization == nil)
@@ -198,19 +198,19 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
 
   @Test func `an identity token is posted only to the token service`() throws {
     var direct = try fetch(auth: "{identity_token: a/b}", after: [challenge])
-    let request = direct.request(storedBytes: 0)
+    let request = direct.nextRequest(storedBytes: 0)
     #expect(request.method == "POST" && request.url.description == "https://t.io/t")
     #expect(request.body.hasPrefix("grant_type=refresh_token&refresh_token=a%2Fb&"))
     for responses in [[challenge, redirect("//u.io/t")], [redirect("//u.io/b"), challenge]] {
       var redirected = try fetch(auth: "{identity_token: a/b}", after: responses)
-      let body = redirected.request(storedBytes: 0).body
+      let body = redirected.nextRequest(storedBytes: 0).body
       #expect(body.isEmpty)
     }
   }
 
   @Test func `a bearer token is sent to the registry unchanged`() throws {
     var fetch = try fetch(auth: "{token: abc}", after: [challenge])
-    let request = fetch.request(storedBytes: 0)
+    let request = fetch.nextRequest(storedBytes: 0)
     #expect(request.url.host == "r.io" && request.fields["authorization"] == "Bearer abc")
   }
 
@@ -218,13 +218,13 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     var fetch = try fetch(after: [redirect("//cdn.io/b")])
     let cut = ImageError.connection(subject: "a", reason: "b")
     let partial = StatusCode(rawValue: 206)
-    _ = try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10)
-    let request = fetch.request(storedBytes: 10)
+    _ = try fetch.handleConnectionFailure(cut, isTemporary: false, storedBytes: 10)
+    let request = fetch.nextRequest(storedBytes: 10)
     #expect(request.url.host == "r.io" && request.fields["range"] == "bytes=10-")
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 10-19/20"]) == 10)
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 1-19/20"]) == nil)
     let error = errorMessage {
-      try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10)
+      try fetch.handleConnectionFailure(cut, isTemporary: false, storedBytes: 10)
     }
     #expect(error == "a: b")
   }
@@ -232,9 +232,9 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   @Test(arguments: [UInt16(206), 400, 403, 416, 501])
   func `a rejected range is dropped once`(status: UInt16) throws {
     var fetch = try fetch(after: [])
-    _ = fetch.request(storedBytes: 10)
+    _ = fetch.nextRequest(storedBytes: 10)
     _ = try delay(after: (status, [:], ""), &fetch)
-    let range = fetch.request(storedBytes: 10).fields["range"]
+    let range = fetch.nextRequest(storedBytes: 10).fields["range"]
     let error = errorMessage { try delay(after: (status, [:], ""), &fetch) }
     #expect(range == nil && error.contains("(\(status)"))
   }

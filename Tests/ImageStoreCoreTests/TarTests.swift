@@ -6,10 +6,10 @@ import Testing
 /// `test_image_commands.py` tests the reader against GNU tar and the writer against skopeo.
 @Suite struct Tar {
   static let long = TarPath("d/" + String(repeating: "n", count: 988))
-  static let frame = TarWriter.file(long, sizeBytes: 5, mode: 0o4755)
+  static let frame = TarWriter.fileHeaderAndPadding(long, sizeBytes: 5, mode: 0o4755)
   static let sample = Bytes(joining: [
-    TarWriter.directory(TarPath("d"), mode: 0o700), frame.header, "hello", frame.padding,
-    TarWriter.link(TarPath("l"), to: long.description), TarWriter.endOfArchive,
+    TarWriter.directoryHeader(TarPath("d"), mode: 0o700), frame.header, "hello", frame.padding,
+    TarWriter.symbolicLinkHeader(TarPath("l"), to: long.description), TarWriter.endOfArchive,
   ])
 
   private func read(_ bytes: Bytes, by step: Int) throws -> (entries: [TarEntry], contents: Bytes) {
@@ -43,7 +43,7 @@ import Testing
     var (reader, events) = (TarReader(), [TarReader.Event]())
     let entry = TarEntry(path: TarPath("a"), kind: .file(sizeBytes: 1 << 40), mode: 0)
     try reader.receive(
-      TarWriter.file(entry.path, sizeBytes: 1 << 40, mode: 0).header, into: &events)
+      TarWriter.fileHeaderAndPadding(entry.path, sizeBytes: 1 << 40, mode: 0).header, into: &events)
     #expect(events == [.begin(entry)])
   }
 
@@ -57,12 +57,12 @@ import Testing
   /// Returns an archive with one file that has these PAX records and contents.
   private static func sparse(_ records: [String], _ contents: String) -> Bytes {
     let text = records.map { "\($0.utf8.count + 15) GNU.sparse.\($0)\n" }.joined()
-    let pax = TarWriter.file(TarPath("pax"), sizeBytes: Int64(text.utf8.count), mode: 0)
+    let pax = TarWriter.fileHeaderAndPadding(TarPath("pax"), sizeBytes: Int64(text.utf8.count), mode: 0)
     var header = pax.header.array
     header[156] = UInt8(ascii: "x")
     let sum = String(TarHeader.checksum(of: header), radix: 8)
     header.replaceSubrange(148..<156, with: (sum + "        ").utf8.prefix(8))
-    let file = TarWriter.file(TarPath("f"), sizeBytes: Int64(contents.utf8.count), mode: 0)
+    let file = TarWriter.fileHeaderAndPadding(TarPath("f"), sizeBytes: Int64(contents.utf8.count), mode: 0)
     return Bytes(joining: [
       Bytes(header), Bytes(text), pax.padding, file.header, Bytes(contents), file.padding,
     ])
@@ -112,11 +112,11 @@ import Testing
     var outcomes: Set<String> = []
     for _ in 0..<1000 {
       var bytes = Self.sample.array
-      let start = [0, 512, 2048][random.below(3)]
-      for _ in 0...random.below(3) {
-        let position = start + offsets[random.below(offsets.count)]
-        let fill = fills[random.below(fills.count)]
-        for offset in 0...random.below(11) { bytes[position + offset] = fill }
+      let start = [0, 512, 2048][random.randomBelow(3)]
+      for _ in 0...random.randomBelow(3) {
+        let position = start + offsets[random.randomBelow(offsets.count)]
+        let fill = fills[random.randomBelow(fills.count)]
+        for offset in 0...random.randomBelow(11) { bytes[position + offset] = fill }
       }
       let sum = String(TarHeader.checksum(of: Array(bytes[start..<start + 512])), radix: 8)
       bytes.replaceSubrange(start + 148..<start + 156, with: (sum + "        ").utf8.prefix(8))

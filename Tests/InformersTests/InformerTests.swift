@@ -22,7 +22,7 @@ private func page(
     informer.handle(result, now: now, random: &random)
   }
 
-  private mutating func handle(_ delivery: StoreDelivery) -> Informer.Action {
+  private mutating func handle(_ delivery: StoreWatchDelivery) -> Informer.Action {
     informer.handle(delivery, now: now, random: &random)
   }
 

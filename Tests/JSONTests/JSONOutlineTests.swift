@@ -9,7 +9,7 @@ import Testing
       {"kind": "Pod", "metadata": {"uid": "u-1", "labels": {"uid": "no"}, "count": -12},
        "spec": {"uid": null, "list": [1, {"uid": 2}]}, "flat": true}
       """)
-    let outline = try #require(JSONOutline(text))
+    let outline = try #require(JSONMemberOffsets(text))
     #expect(outline["metadata", "uid"] == #""u-1""#)
     #expect(outline["metadata", "labels"] == #"{"uid": "no"}"#)
     #expect(outline["metadata", "count"] == "-12")
@@ -27,7 +27,7 @@ import Testing
     #"{"a":{"b":1},"a":{"b":2}}"#, #"{"a":[{"b":{"c":1,"c":2}}]}"#, #"{"a\/b":1}"#,
   ])
   func `unsupported or invalid text has no outline`(text: String) {
-    #expect(JSONOutline(Bytes(text)) == nil)
+    #expect(JSONMemberOffsets(Bytes(text)) == nil)
   }
 
   /// Any text with an outline must parse as an object with the same members.
@@ -37,15 +37,15 @@ import Testing
     for _ in 0..<400 {
       var text = Array(
         #"{"m":{"uid":"a-\"b\\","n":[1,-20,{"c":null}]},"s":{"x":true,"uid":{}},"k":"v"}"#.utf8)
-      for _ in 0..<random.below(3) {
-        let position = Int(random.below(UInt64(text.count)))
-        switch random.below(3) {
+      for _ in 0..<random.randomBelow(3) {
+        let position = Int(random.randomBelow(UInt64(text.count)))
+        switch random.randomBelow(3) {
         case 0: text.remove(at: position)
-        case 1: text[position] = text[Int(random.below(UInt64(text.count)))]
-        default: text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.below(15))], at: position)
+        case 1: text[position] = text[Int(random.randomBelow(UInt64(text.count)))]
+        default: text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.randomBelow(15))], at: position)
         }
       }
-      guard let outline = JSONOutline(Bytes(text)) else { continue }
+      guard let outline = JSONMemberOffsets(Bytes(text)) else { continue }
       outlined += 1
       let complete = try JSONValue(parsing: Bytes(text))
       for (outer, inner) in [("m", "uid"), ("m", "n"), ("s", "x"), ("s", "uid"), ("k", "v")] {

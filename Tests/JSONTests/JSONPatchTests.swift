@@ -173,7 +173,7 @@ import Testing
     var applied = 0
     for _ in 0..<5_000 {
       let target = JSONValue.object(random.object(depth: 3))
-      let operations = (0..<1 + random.below(4)).map { _ in random.operation() }
+      let operations = (0..<1 + random.randomBelow(4)).map { _ in random.operation() }
       do {
         _ = try JSONPatch(.array(operations)).apply(to: target)
         applied += 1
@@ -190,25 +190,25 @@ private func json(_ text: String) throws -> JSONValue { try JSONValue(parsing: B
 extension PRNG {
   fileprivate mutating func object(depth: Int) -> JSONObject {
     var object = JSONObject()
-    for _ in 0..<below(4) {
-      object[["a", "b", "c", "d"][below(4)]] = value(depth: depth - 1)
+    for _ in 0..<randomBelow(4) {
+      object[["a", "b", "c", "d"][randomBelow(4)]] = value(depth: depth - 1)
     }
     return object
   }
 
   private mutating func value(depth: Int) -> JSONValue {
-    switch below(depth > 0 ? 6 : 3) {
-    case 0: .number(JSONNumber(Int64(below(3))))
-    case 1: .string(["x", "y"][below(2)])
-    case 2: .bool(chance(Ratio(1, in: 2)))
-    case 3: .array((0..<below(3)).map { _ in value(depth: 0) })
+    switch randomBelow(depth > 0 ? 6 : 3) {
+    case 0: .number(JSONNumber(Int64(randomBelow(3))))
+    case 1: .string(["x", "y"][randomBelow(2)])
+    case 2: .bool(randomBool(Probability(1, in: 2)))
+    case 3: .array((0..<randomBelow(3)).map { _ in value(depth: 0) })
     default: .object(object(depth: depth))
     }
   }
 
   fileprivate mutating func operation() -> JSONValue {
     var operation = JSONObject()
-    operation["op"] = .string(["add", "remove", "replace", "move", "copy", "test"][below(6)])
+    operation["op"] = .string(["add", "remove", "replace", "move", "copy", "test"][randomBelow(6)])
     operation["path"] = .string(pointer())
     operation["from"] = .string(pointer())
     operation["value"] = value(depth: 2)
@@ -216,6 +216,6 @@ extension PRNG {
   }
 
   private mutating func pointer() -> String {
-    (0..<below(4)).map { _ in "/" + ["a", "b", "c", "0", "1", "-", "~0"][below(7)] }.joined()
+    (0..<randomBelow(4)).map { _ in "/" + ["a", "b", "c", "0", "1", "-", "~0"][randomBelow(7)] }.joined()
   }
 }

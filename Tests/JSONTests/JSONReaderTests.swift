@@ -23,7 +23,7 @@ import Testing
     #expect(try missing.strings().isEmpty)
     let prefix = "spec.a.b: this field is required; specify"
     #expect(message(missing.string) == "\(prefix) a string")
-    #expect(message { try missing.choice(of: ["x", "y"]) } == "\(prefix) one of x, y")
+    #expect(message { try missing.readChoice(of: ["x", "y"]) } == "\(prefix) one of x, y")
   }
 
   @Test func `an error names the path of the invalid value`() throws {
@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test func `the reader rejects unknown fields`() throws {
-    try spec.allow(["name", "on"], ignoring: ["ports"])
-    #expect(message { try root.allow(["specs"]) } == "spec: unknown field; did you mean specs?")
+    try spec.rejectUnknownMembers(["name", "on"], ignoring: ["ports"])
+    #expect(message { try root.rejectUnknownMembers(["specs"]) } == "spec: unknown field; did you mean specs?")
   }
 }

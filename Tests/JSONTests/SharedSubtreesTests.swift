@@ -149,10 +149,10 @@ private func address(_ value: JSONValue?) -> UInt? {
     let damage = Array(#"{}[]",:\ 0.e-bcu"#.utf8) + [0, 0x7F, 0xC3]
     for _ in 0..<500 {
       var text = original
-      for _ in 0..<random.below(3) {
-        let address = start.utf8.count + random.below(text.count - start.utf8.count)
-        let inserted = (0..<random.below(2)).map { _ in damage[random.below(damage.count)] }
-        text.replaceSubrange(address..<address + random.below(2), with: inserted)
+      for _ in 0..<random.randomBelow(3) {
+        let address = start.utf8.count + random.randomBelow(text.count - start.utf8.count)
+        let inserted = (0..<random.randomBelow(2)).map { _ in damage[random.randomBelow(damage.count)] }
+        text.replaceSubrange(address..<address + random.randomBelow(2), with: inserted)
       }
       let shared = try? JSONValue(parsing: Bytes(text), sharing: &subtrees)
       let alone = try? JSONValue(parsing: Bytes(text))
@@ -166,24 +166,24 @@ private func address(_ value: JSONValue?) -> UInt? {
 
   @Test func `a value that the parser would reject is not plainly readable`() throws {
     let member = JSONObject.Member(name: "a", value: 1)
-    #expect(JSONValue.object(JSONObject(distinct: [member])).isPlainlyReadable(depthMax: 1))
+    #expect(JSONValue.object(JSONObject(distinct: [member])).isKnownToParse(depthMax: 1))
     let twice = JSONValue.object(JSONObject(distinct: [member, member]))
-    #expect(!JSONValue.array([twice]).isPlainlyReadable(depthMax: 10))
+    #expect(!JSONValue.array([twice]).isKnownToParse(depthMax: 10))
     let deep = (0..<90).reduce(JSONValue.null) { inner, _ in ["a": inner] }
-    #expect(deep.isPlainlyReadable(depthMax: 90) && !deep.isPlainlyReadable(depthMax: 89))
-    #expect(!JSONValue.object(try #require(deep.object).withText).isPlainlyReadable(depthMax: 89))
+    #expect(deep.isKnownToParse(depthMax: 90) && !deep.isKnownToParse(depthMax: 89))
+    #expect(!JSONValue.object(try #require(deep.object).withText).isKnownToParse(depthMax: 89))
   }
 
   private func randomText(_ random: inout PRNG, depth: Int) -> String {
     let names = ["a", "b", "c", "d", "a longer name", "e\\n{"]
-    switch random.below(depth > 4 ? 2 : 5) {
-    case 0: return "\"\(["", "}", "]", "{[", "\\\"}", "\\\\"][random.below(6)])\""
-    case 1: return "\(random.below(3))"
+    switch random.randomBelow(depth > 4 ? 2 : 5) {
+    case 0: return "\"\(["", "}", "]", "{[", "\\\"}", "\\\\"][random.randomBelow(6)])\""
+    case 1: return "\(random.randomBelow(3))"
     case 2:
-      let elements = (0..<random.below(3)).map { _ in randomText(&random, depth: depth + 1) }
+      let elements = (0..<random.randomBelow(3)).map { _ in randomText(&random, depth: depth + 1) }
       return "[\(elements.joined(separator: ", "))]"
     default:
-      let members = names.prefix(random.below(7)).map {
+      let members = names.prefix(random.randomBelow(7)).map {
         "\"\($0)\":\(randomText(&random, depth: depth + 1))"
       }
       return "{\(members.joined(separator: ","))}"

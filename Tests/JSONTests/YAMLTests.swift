@@ -44,15 +44,15 @@ private func recorded(_ name: String) throws -> JSONValue {
 }
 
 private func randomValue(_ random: inout PRNG, depth: Int) -> JSONValue {
-  switch random.below(depth < 4 ? 7 : 5) {
+  switch random.randomBelow(depth < 4 ? 7 : 5) {
   case 0: return .null
-  case 1: return .bool(random.below(2) == 0)
-  case 2: return .number(JSONNumber(Int64(bitPattern: random.next() >> random.below(60))))
+  case 1: return .bool(random.randomBelow(2) == 0)
+  case 2: return .number(JSONNumber(Int64(bitPattern: random.next() >> random.randomBelow(60))))
   case 3, 4: return .string(randomString(&random))
-  case 5: return .array((0..<random.below(4)).map { _ in randomValue(&random, depth: depth + 1) })
+  case 5: return .array((0..<random.randomBelow(4)).map { _ in randomValue(&random, depth: depth + 1) })
   default:
     var object = JSONObject()
-    for _ in 0..<random.below(4) {
+    for _ in 0..<random.randomBelow(4) {
       object[randomString(&random)] = randomValue(&random, depth: depth + 1)
     }
     return .object(object)
@@ -61,7 +61,7 @@ private func randomValue(_ random: inout PRNG, depth: Int) -> JSONValue {
 
 private func randomString(_ random: inout PRNG) -> String {
   let letters = Array("a: -#\"\\\n\t{}[],&*!|>'%@`\u{1}é😀y<=")
-  return String((0..<random.below(8)).map { _ in letters[random.below(letters.count)] })
+  return String((0..<random.randomBelow(8)).map { _ in letters[random.randomBelow(letters.count)] })
 }
 
 @Suite struct `Reading YAML` {
@@ -316,7 +316,7 @@ private func randomString(_ random: inout PRNG) -> String {
     #expect(try positions("{\n \"a\": {\n  \"b\": 1}}").position(of: "a.b").line == 3)
     #expect(try positions("a: 1\n---\nb:\n  c: 1").position(of: "b.c").line == 4)
     let list = try positions("kind: List\nitems:\n- a: 1\n- a: 2\n  b: 3")
-    #expect(list.element(1, of: "items").position(of: "b").line == 5)
+    #expect(list.rootedAtElement(1, of: "items").position(of: "b").line == 5)
     #expect(try positions("x: &x\n  a: 1\nz: *x").position(of: "z.a").line == 2)
     #expect(try positions("x: &x\n  a: 1\nz:\n  <<: *x\n  b: 2").position(of: "z.a").line == 2)
   }
@@ -329,13 +329,13 @@ private func randomString(_ random: inout PRNG) -> String {
     let alphabet = Array("-:?,[]{}#&*!|>'\"%@`\t\n\r \\ax0~<=\u{FF}".utf8)
     var random = PRNG(seed: 7)
     for _ in 0..<6_000 {
-      var bytes = Array(texts[random.below(texts.count)].utf8)
-      for _ in 0...random.below(6) {
-        let position = random.below(bytes.count + 1)
-        switch random.below(4) {
-        case 0: bytes.insert(alphabet[random.below(alphabet.count)], at: position)
+      var bytes = Array(texts[random.randomBelow(texts.count)].utf8)
+      for _ in 0...random.randomBelow(6) {
+        let position = random.randomBelow(bytes.count + 1)
+        switch random.randomBelow(4) {
+        case 0: bytes.insert(alphabet[random.randomBelow(alphabet.count)], at: position)
         case 1 where position < bytes.count:
-          bytes[position] = alphabet[random.below(alphabet.count)]
+          bytes[position] = alphabet[random.randomBelow(alphabet.count)]
         case 2 where position < bytes.count: bytes.remove(at: position)
         default: bytes = Array(bytes.prefix(position))
         }

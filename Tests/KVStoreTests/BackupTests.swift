@@ -9,11 +9,11 @@ import Testing
     try store.grant(5, ttl: 60)
     var random = PRNG(seed: 3)
     for step in 0..<600 {
-      let key = Bytes("k\(random.below(40))")
-      if random.chance(Ratio(1, in: 5)) {
-        try store.delete(key, random.chance(Ratio(1, in: 8)) ? Bytes(key.text + "9") : "")
+      let key = Bytes("k\(random.randomBelow(40))")
+      if random.randomBool(Probability(1, in: 5)) {
+        try store.delete(key, random.randomBool(Probability(1, in: 8)) ? Bytes(key.text + "9") : "")
       } else {
-        try store.put(key, Bytes("v\(step)"), lease: random.chance(Ratio(1, in: 6)) ? 5 : 0)
+        try store.put(key, Bytes("v\(step)"), lease: random.randomBool(Probability(1, in: 6)) ? 5 : 0)
       }
     }
     try store.compact(200)

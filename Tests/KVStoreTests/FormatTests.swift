@@ -71,7 +71,7 @@ private let batch = CommandBatch(
       (.enable, Bytes()),
     ].map { AuthChange($0, request: $1, secret: "secret").encoded }
     for change in changes { _ = try store.apply(.auth, change) }
-    _ = try golden("manifest-4.bin", store.space.checkpoint().manifest)
+    _ = try golden("manifest-4.bin", store.space.makeCheckpoint().manifest)
 
     let users: [ClientIdentity.User] = [
       .certificate, .token(name: "u", revision: 9), .invalidToken,
@@ -88,10 +88,10 @@ private let batch = CommandBatch(
 
   @Test func `the manifest and segment encodings match their golden files`() throws {
     let store = try makeFullStore()
-    let checkpoint = store.space.checkpoint()
+    let checkpoint = store.space.makeCheckpoint()
     let manifest = try golden("manifest-1.bin", checkpoint.manifest)
     let id = try #require(checkpoint.segments.first)
-    let copy = store.space.segment(id)
+    let copy = store.space.copyOfSegment(id)
     _ = try golden("segment-1.bin", try #require(copy))
     #expect(try KeySpaceRestorer.segments(of: manifest) == checkpoint.segments)
     #expect(id.fileName.hasSuffix(".segment"))
@@ -124,9 +124,9 @@ private let batch = CommandBatch(
   @Test(arguments: UInt64(1)...4)
   func `damaged checkpoints are rejected or restored, and never trap`(seed: UInt64) throws {
     let store = try makeFullStore()
-    let checkpoint = store.space.checkpoint()
+    let checkpoint = store.space.makeCheckpoint()
     let segments = try checkpoint.segments.map { id in
-      let copy = store.space.segment(id)
+      let copy = store.space.copyOfSegment(id)
       return try #require(copy).array
     }
     var random = PRNG(seed: seed)
@@ -134,10 +134,10 @@ private let batch = CommandBatch(
     for _ in 0..<600 {
       var manifest = checkpoint.manifest.array
       var parts = segments
-      if random.below(3) == 0 {
+      if random.randomBelow(3) == 0 {
         manifest = Self.damaged(Array(manifest.dropLast(4)), &random) + [0, 0, 0, 0]
       } else {
-        let victim = random.below(parts.count)
+        let victim = random.randomBelow(parts.count)
         let before = Self.littleEndian(CRC32C.checksum(Bytes(parts[victim])))
         let length = parts[victim].count
         parts[victim] = Self.damaged(parts[victim], &random, keepingLength: true)
@@ -154,17 +154,17 @@ private let batch = CommandBatch(
 
   @Test func `a checksum mismatch is reported as such`() throws {
     let store = try makeFullStore()
-    var manifest = store.space.checkpoint().manifest.array
+    var manifest = store.space.makeCheckpoint().manifest.array
     manifest[20] ^= 1
     #expect(throws: KVFormatError.self) {
       _ = try KeySpaceRestorer.segments(of: Bytes(manifest))
     }
-    let checkpoint = store.space.checkpoint()
+    let checkpoint = store.space.makeCheckpoint()
     var restoration = try KeySpaceRestorer(manifest: checkpoint.manifest)
     let id = try #require(checkpoint.segments.first)
     var refused: KVFormatError?
     do throws(KVFormatError) {
-      try restoration.add("not the segment")
+      try restoration.addSegment("not the segment")
     } catch {
       refused = error
     }
@@ -190,17 +190,17 @@ private let batch = CommandBatch(
     _ bytes: [UInt8], _ random: inout PRNG, keepingLength: Bool = false
   ) -> [UInt8] {
     var bytes = bytes
-    for _ in 0..<1 + random.below(3) {
-      let position = random.below(bytes.count)
-      switch random.below(keepingLength ? 3 : 5) {
-      case 0: bytes[position] ^= 1 << UInt8(random.below(8))
-      case 1: bytes[position] = [0, 0x7F, 0x80, 0xFF][random.below(4)]
+    for _ in 0..<1 + random.randomBelow(3) {
+      let position = random.randomBelow(bytes.count)
+      switch random.randomBelow(keepingLength ? 3 : 5) {
+      case 0: bytes[position] ^= 1 << UInt8(random.randomBelow(8))
+      case 1: bytes[position] = [0, 0x7F, 0x80, 0xFF][random.randomBelow(4)]
       case 2:
-        for offset in position..<min(bytes.count, position + 1 + random.below(9)) {
-          bytes[offset] = UInt8(random.below(256))
+        for offset in position..<min(bytes.count, position + 1 + random.randomBelow(9)) {
+          bytes[offset] = UInt8(random.randomBelow(256))
         }
-      case 3: bytes.removeSubrange(position..<min(bytes.count, position + 1 + random.below(9)))
-      default: bytes.insert(UInt8(random.below(256)), at: position)
+      case 3: bytes.removeSubrange(position..<min(bytes.count, position + 1 + random.randomBelow(9)))
+      default: bytes.insert(UInt8(random.randomBelow(256)), at: position)
       }
       if bytes.isEmpty { bytes = [0] }
     }
@@ -212,7 +212,7 @@ private let batch = CommandBatch(
     do throws(KVFormatError) {
       var restoration = try KeySpaceRestorer(
         manifest: manifest, configuration: KeySpaceConfiguration(segmentBytes: 1024))
-      for segment in segments where restoration.next != nil { try restoration.add(segment) }
+      for segment in segments where restoration.next != nil { try restoration.addSegment(segment) }
       if restoration.next != nil { return false }
       let store = Store(segmentBytes: 1024)
       store.space = try restoration.finish()
@@ -245,6 +245,6 @@ private let batch = CommandBatch(
     _ = store.pump()
     store.finishCompaction()
     store.advanceTime(seconds: 100_000)
-    _ = store.space.checkpoint()
+    _ = store.space.makeCheckpoint()
   }
 }

@@ -18,17 +18,17 @@ import Testing
   }
 
   private func finish() {
-    while store.space.isCompacting { store.space.compactSlice(bytesMax: 1000, leavesHoles: true) }
+    while store.space.isCompacting { store.space.advanceCompaction(bytesMax: 1000, leavesHoles: true) }
   }
 
   /// The number of initial segments that were replaced.
   private var rewritten: Int { Set(first).subtracting(store.space.segments).count }
 
   private func restarted() throws -> Store {
-    var restoration = try KeySpaceRestorer(manifest: store.space.checkpoint().manifest)
+    var restoration = try KeySpaceRestorer(manifest: store.space.makeCheckpoint().manifest)
     while let id = restoration.next {
-      let bytes = store.space.segment(id)
-      try restoration.add(#require(bytes))
+      let bytes = store.space.copyOfSegment(id)
+      try restoration.addSegment(#require(bytes))
     }
     let restarted = Store()
     restarted.space = try restoration.finish()
@@ -68,7 +68,7 @@ import Testing
     #expect(rewritten == 1)
     #expect(try store.range("k", "l") == expected)
     // Without holes, the manifest is version 1 again.
-    let manifest = store.space.checkpoint().manifest
+    let manifest = store.space.makeCheckpoint().manifest
     #expect(manifest[4] == 1)
   }
 }

@@ -8,11 +8,11 @@ import Testing
   @Test func `a short TTL is raised, a long TTL is rejected, and a missing ID is assigned`() throws
   {
     let short = LeaseGrantRequest(ttl: -5).encoded
-    let request = try RequestCheck.leaseGrant(short, ttlMin: 2, chosenID: 77)
+    let request = try RequestValidator.prepareLeaseGrant(short, ttlMin: 2, chosenID: 77)
     #expect(request.ttl == 2 && request.id == 77)
     let long = LeaseGrantRequest(ttl: 9_000_000_001, id: 1).encoded
     #expect(throws: KVError.leaseTTLTooLarge) {
-      try RequestCheck.leaseGrant(long, ttlMin: 2, chosenID: 77)
+      try RequestValidator.prepareLeaseGrant(long, ttlMin: 2, chosenID: 77)
     }
   }
 
@@ -89,8 +89,8 @@ import Testing
     try store.grant(6, ttl: 10)
     try store.grant(7, ttl: 20)
     var buffer = ByteBuffer()
-    try store.space.leaseLeases(identity: nil, header: Store.header, into: &buffer)
-    let response: LeaseLeasesResponse = try RequestCheck.decode(buffer.bytes)
+    try store.space.writeLeaseListResponse(identity: nil, header: Store.header, into: &buffer)
+    let response: LeaseLeasesResponse = try RequestValidator.decode(buffer.bytes)
     #expect(response.leases.map(\.id) == [6, 7, 5])
   }
 
@@ -140,7 +140,7 @@ import Testing
 
   private static func check(_ success: [RequestOp], operationsMax: Int = 128) throws(KVError) {
     let request = TxnRequest(success: success).encoded
-    _ = try RequestCheck.transaction(request, operationsMax: operationsMax)
+    _ = try RequestValidator.decodeValidTransaction(request, operationsMax: operationsMax)
   }
 
   @Test func `a Txn may write a key only once`() throws {

@@ -29,11 +29,11 @@ private final class MappedCopy: MappedFile {
 
   /// Returns whether the store accepts a file with these bytes for the segment.
   private func map(_ id: SegmentID, to bytes: Bytes, in store: Store) -> Bool {
-    store.space.map(id, to: MappedCopy(bytes))
+    store.space.mapSegment(id, to: MappedCopy(bytes))
   }
 
   private func segment(_ id: SegmentID, of store: Store) throws -> Bytes {
-    let bytes = store.space.segment(id)
+    let bytes = store.space.copyOfSegment(id)
     return try #require(bytes)
   }
 
@@ -58,8 +58,8 @@ private final class MappedCopy: MappedFile {
       request.revision = revision
       #expect(try store.range(request).kvs == plain.range(request).kvs)
     }
-    let checkpoint = store.space.checkpoint()
-    let expected = plain.space.checkpoint()
+    let checkpoint = store.space.makeCheckpoint()
+    let expected = plain.space.makeCheckpoint()
     #expect(checkpoint == expected)
   }
 
@@ -67,7 +67,7 @@ private final class MappedCopy: MappedFile {
     let store = try mapped()
     try store.put("key 7", "new")
     _ = try store.compact(store.space.revision)
-    while store.space.isCompacting { store.space.compactSlice(bytesMax: 1 << 20) }
+    while store.space.isCompacting { store.space.advanceCompaction(bytesMax: 1 << 20) }
     let found = try store.range(Self.every).kvs
     #expect(found.count == 50)
     #expect(found.first { $0.key == "key 7" }?.value == "new")
@@ -91,7 +91,7 @@ private final class MappedCopy: MappedFile {
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }
     let id = try #require(unmapped(store).first)
     let file = MappedCopy(try segment(id, of: store))
-    let isTaken = store.space.map(id, to: file)
+    let isTaken = store.space.mapSegment(id, to: file)
     #expect(isTaken)
     #expect(file.releases == 1)
     store.space.releaseMappedPages()
@@ -114,9 +114,9 @@ private final class MappedCopy: MappedFile {
       try store.put(Bytes(key), Bytes(String(repeating: key, count: 120)), lease: 5)
     }
     let id = store.space.segments[0]
-    let content = store.space.segment(id)
+    let content = store.space.copyOfSegment(id)
     let file = MappedCopy(try #require(content))
-    let isMapped = store.space.map(id, to: file)
+    let isMapped = store.space.mapSegment(id, to: file)
     #expect(isMapped)
     return (store, file)
   }
@@ -157,8 +157,8 @@ private final class MappedCopy: MappedFile {
       return parts
     case .compact:
       _ = try store.compact(store.space.revision)
-      store.space.compactSlice(bytesMax: 1 << 20)
-    case .sendToPeer: return store.space.segment(store.space.segments[0]) ?? Bytes()
+      store.space.advanceCompaction(bytesMax: 1 << 20)
+    case .sendToPeer: return store.space.copyOfSegment(store.space.segments[0]) ?? Bytes()
     }
     return try store.range(range)
   }
@@ -188,12 +188,12 @@ private final class MappedCopy: MappedFile {
       let (store, file) = try makeStore()
       var (request, before, after) = (Self.every, ByteBuffer(), ByteBuffer())
       request.keysOnly = keysOnly
-      var reading = try store.space.startRange(request, identity: nil, header: Store.header)
-      store.space.continueRange(&reading, keysMax: 100)
+      var reading = try store.space.startRangeRead(request, identity: nil, header: Store.header)
+      store.space.continueRangeRead(&reading, keysMax: 100)
       var (first, second) = (reading.response, reading.response)
-      first.write(into: &before)
+      first.writeNextPart(into: &before)
       file.flip(bit: bit)
-      second.write(into: &after)
+      second.writeNextPart(into: &after)
       let isDetected = store.space.damagedSegment != nil
       try #require(isDetected || before.bytes == after.bytes, "bit \(bit)")
     }

@@ -27,31 +27,31 @@ import Testing
     for number in 0..<120 { try store.put(Bytes("k\(number % 60)"), Bytes("v\(number)")) }
     for _ in 0..<12 {
       let request = RangeRequest(
-        key: "k1", rangeEnd: ["k4", "\0", "k55"][random.below(3)],
-        limit: Int64([0, 0, 7][random.below(3)]),
-        revision: random.below(2) == 0
+        key: "k1", rangeEnd: ["k4", "\0", "k55"][random.randomBelow(3)],
+        limit: Int64([0, 0, 7][random.randomBelow(3)]),
+        revision: random.randomBelow(2) == 0
           ? 0 : max(store.space.compactRevision, store.space.revision - 2),
-        keysOnly: random.below(4) == 0)
+        keysOnly: random.randomBelow(4) == 0)
       let expected = try store.range(request)
-      var reading = try store.space.startRange(request, identity: nil, header: Store.header)
+      var reading = try store.space.startRangeRead(request, identity: nil, header: Store.header)
       while !reading.isFinished {
-        store.space.continueRange(&reading, keysMax: 1 + random.below(9))
-        try store.put(Bytes("k\(random.below(70))"), "new")
-        try store.delete(Bytes("k\(random.below(70))"))
-        if random.below(4) == 0 { try store.compact(store.space.revision) }
+        store.space.continueRangeRead(&reading, keysMax: 1 + random.randomBelow(9))
+        try store.put(Bytes("k\(random.randomBelow(70))"), "new")
+        try store.delete(Bytes("k\(random.randomBelow(70))"))
+        if random.randomBelow(4) == 0 { try store.compact(store.space.revision) }
         store.finishCompaction()
       }
       var (response, buffer) = (reading.response, ByteBuffer())
-      while !response.isWritten { response.write(bytesMax: 1 + random.below(200), into: &buffer) }
+      while !response.isWritten { response.writeNextPart(bytesMax: 1 + random.randomBelow(200), into: &buffer) }
       #expect(buffer.count == response.byteCount)
       #expect(try RangeResponse(decoding: buffer.take()) == expected)
     }
     let request = RangeRequest(key: "k", rangeEnd: "l")
-    let reading = try store.space.startRange(request, identity: nil, header: Store.header)
+    let reading = try store.space.startRangeRead(request, identity: nil, header: Store.header)
     try store.put("k1")
     try store.compact(store.space.revision)
     let isHeld = !store.space.isCompacting
-    store.space.abandonRange(reading)
+    store.space.cancelRangeRead(reading)
     let isFree = store.space.isCompacting
     #expect(isHeld && isFree)
   }
@@ -88,12 +88,12 @@ private struct ModelRun {
     "a", "a/1", "a/2", "a/22", "b", "b/x", "b/y", "c", "\0", "a\0",
   ]
 
-  mutating func key() -> Bytes { Self.keys[random.below(Self.keys.count)] }
+  mutating func key() -> Bytes { Self.keys[random.randomBelow(Self.keys.count)] }
 
-  mutating func end() -> Bytes { (["", "", "\0", "b", "a0", "c"] as [Bytes])[random.below(6)] }
+  mutating func end() -> Bytes { (["", "", "\0", "b", "a0", "c"] as [Bytes])[random.randomBelow(6)] }
 
   mutating func step(_ step: Int) throws {
-    switch random.below(24) {
+    switch random.randomBelow(24) {
     case 0..<9: try put(Bytes("v\(step)"))
     case 9..<11: try delete()
     case 11..<13: try transaction(step)
@@ -106,16 +106,16 @@ private struct ModelRun {
     case 20: congest()
     case 21: if step % 5 == 0 { try restart() }
     default:
-      store.space.compactSlice(bytesMax: 1 << random.below(12), leavesHoles: random.below(4) > 0)
+      store.space.advanceCompaction(bytesMax: 1 << random.randomBelow(12), leavesHoles: random.randomBelow(4) > 0)
     }
-    if random.below(3) > 0 { try pump() }
+    if random.randomBelow(3) > 0 { try pump() }
     #expect(store.space.revision == model.revision)
   }
 
   mutating func put(_ value: Bytes) throws {
     let key = self.key()
     let held = leases.keys.sorted()
-    let lease = held.isEmpty || random.below(3) > 0 ? 0 : held[random.below(held.count)]
+    let lease = held.isEmpty || random.randomBelow(3) > 0 ? 0 : held[random.randomBelow(held.count)]
     let previous = model.value(key, at: model.revision)
     let response = try store.put(key, value, lease: lease, prevKv: true)
     model.put(key, value, lease: lease)
@@ -132,7 +132,7 @@ private struct ModelRun {
 
   mutating func transaction(_ step: Int) throws {
     let (tested, put, deleted) = (key(), key(), key())
-    let version = Int64(random.below(3))
+    let version = Int64(random.randomBelow(3))
     let compare = Compare(
       result: .equal, target: .version, key: tested, targetUnion: .version(version))
     let operations = [
@@ -165,10 +165,10 @@ private struct ModelRun {
 
   mutating func range() throws {
     let (start, end) = (key(), self.end())
-    let revision = max(0, model.revision - Int64(random.below(20)))
-    let limit = Int64(random.below(4))
+    let revision = max(0, model.revision - Int64(random.randomBelow(20)))
+    let limit = Int64(random.randomBelow(4))
     let request = RangeRequest(
-      key: start, rangeEnd: end, limit: limit, revision: revision, countOnly: random.below(5) == 0)
+      key: start, rangeEnd: end, limit: limit, revision: revision, countOnly: random.randomBelow(5) == 0)
     if revision > 0 && revision < model.compacted {
       #expect(throws: KVError.compacted) { try store.range(request) }
       return
@@ -182,8 +182,8 @@ private struct ModelRun {
   }
 
   mutating func compact() throws {
-    guard random.below(2) == 0 else { return }
-    let revision = max(1, model.revision - Int64(random.below(40)))
+    guard random.randomBelow(2) == 0 else { return }
+    let revision = max(1, model.revision - Int64(random.randomBelow(40)))
     if revision <= model.compacted {
       #expect(throws: KVError.compacted) { try store.compact(revision) }
       return
@@ -193,12 +193,12 @@ private struct ModelRun {
   }
 
   mutating func lease() throws {
-    let id = Int64(1 + random.below(4))
+    let id = Int64(1 + random.randomBelow(4))
     if leases[id] == nil {
-      let ttl = Int64(2 + random.below(20))
+      let ttl = Int64(2 + random.randomBelow(20))
       try store.grant(id, ttl: ttl)
       leases[id] = store.time + UInt64(ttl) * 1000
-    } else if random.below(2) == 0 {
+    } else if random.randomBelow(2) == 0 {
       let response = try store.renew(id)
       leases[id] = store.time + UInt64(response.ttl) * 1000
     } else {
@@ -211,7 +211,7 @@ private struct ModelRun {
   }
 
   mutating func expire() throws {
-    store.advanceTime(seconds: UInt64(random.below(6)))
+    store.advanceTime(seconds: UInt64(random.randomBelow(6)))
     let ended = leases.filter { $0.value < store.time }.sorted {
       ($0.value, $0.key) < ($1.value, $1.key)
     }
@@ -228,11 +228,11 @@ private struct ModelRun {
 
   mutating func watch() throws {
     guard watches.count < 12 else { return }
-    let stream = UInt64(1 + random.below(3))
-    let start = random.below(2) == 0 ? 0 : max(1, model.revision - 10 + Int64(random.below(14)))
+    let stream = UInt64(1 + random.randomBelow(3))
+    let start = random.randomBelow(2) == 0 ? 0 : max(1, model.revision - 10 + Int64(random.randomBelow(14)))
     let create = WatchCreateRequest(
       key: key(), rangeEnd: end(), startRevision: start,
-      filters: random.below(4) == 0 ? [.nodelete] : [], prevKv: random.below(2) == 0)
+      filters: random.randomBelow(4) == 0 ? [.nodelete] : [], prevKv: random.randomBelow(2) == 0)
     try pump()
     store.watch(create, stream: stream)
     let responses = store.takeResponses()[stream] ?? []
@@ -258,15 +258,15 @@ private struct ModelRun {
   }
 
   mutating func cancelWatch() {
-    guard random.below(3) == 0, !watches.isEmpty else { return }
-    let watch = watches.remove(at: random.below(watches.count))
+    guard random.randomBelow(3) == 0, !watches.isEmpty else { return }
+    let watch = watches.remove(at: random.randomBelow(watches.count))
     store.send(.cancel(WatchCancelRequest(watchID: watch.id)), stream: watch.stream)
     let responses = store.takeResponses()[watch.stream] ?? []
     #expect(responses.count == 1 && responses.first?.canceled == true)
   }
 
   mutating func congest() {
-    let stream = UInt64(1 + random.below(3))
+    let stream = UInt64(1 + random.randomBelow(3))
     guard nextIDs[stream] != nil else { return }
     if congested.remove(stream) == nil { congested.insert(stream) }
     store.space.setCongested(stream: stream, congested.contains(stream))
@@ -274,7 +274,7 @@ private struct ModelRun {
 
   /// Pumps, and checks that each watch received exactly the expected events.
   mutating func pump() throws {
-    let responses = store.pump(bytesMax: 64 + random.below(4096))
+    let responses = store.pump(bytesMax: 64 + random.randomBelow(4096))
     var kept: [ModelWatch] = []
     for var watch in watches {
       let own = (responses[watch.stream] ?? []).filter { $0.watchID == watch.id }
@@ -326,19 +326,19 @@ private struct ModelRun {
   /// Restarts from a checkpoint, which must restore the same state, and transfers the watches to
   /// it.
   mutating func restart() throws {
-    let checkpoint = store.space.checkpoint()
+    let checkpoint = store.space.makeCheckpoint()
     var restoration = try KeySpaceRestorer(
       manifest: checkpoint.manifest, configuration: KeySpaceConfiguration(segmentBytes: 1024))
     while let id = restoration.next {
-      let segment = store.space.segment(id)
-      try restoration.add(#require(segment))
+      let segment = store.space.copyOfSegment(id)
+      try restoration.addSegment(#require(segment))
     }
     var restored = try restoration.finish()
-    let again = restored.checkpoint()
+    let again = restored.makeCheckpoint()
     #expect(again == checkpoint)
     let hashes = (try restored.hash(at: 0), try store.space.hash(at: 0))
     #expect(hashes.0 == hashes.1)
-    restored.adoptWatches(of: &store.space)
+    restored.takeOverWatches(of: &store.space)
     store.space = restored
     let watcherCount = store.space.watcherCount
     #expect(watches.count == watcherCount)

@@ -66,7 +66,7 @@ private struct Replay: ~Copyable {
     do throws(KVError) {
       if method == "Watch/Watch" { return "= " + (try watch(request)) }
       let response = try execute(method, request)
-      if step % 3 == 0 { space.compactSlice(bytesMax: 1) }
+      if step % 3 == 0 { space.advanceCompaction(bytesMax: 1) }
       return "= " + response.array.map { Self.hex($0) }.joined()
     } catch {
       return "! \(error.status.code) \(error.status.text)"
@@ -75,19 +75,19 @@ private struct Replay: ~Copyable {
 
   /// Returns all events of a watch, combined into one response without other fields.
   private mutating func watch(_ request: Bytes) throws(KVError) -> String {
-    let create: WatchCreateRequest = try RequestCheck.decode(request)
+    let create: WatchCreateRequest = try RequestValidator.decode(request)
     var output = WatchOutput()
     let now = Instant(nanoseconds: 0)
-    space.watch(
+    space.handleWatchRequest(
       stream: 1, request: WatchRequest(requestUnion: .create(create)), identity: nil, now: now,
       header: header, into: &output)
-    while space.pumpWatches(
+    while space.deliverWatchEvents(
       bytesMax: 100, now: now, progressPeriod: .seconds(1), header: header, into: &output)
     {}
     space.closeWatchStream(1)
     var joined = WatchResponse()
     for item in output.items {
-      let response: WatchResponse = try RequestCheck.decode(output.buffer.bytes[item.bytes])
+      let response: WatchResponse = try RequestValidator.decode(output.buffer.bytes[item.bytes])
       if response.compactRevision != 0 { return "compacted \(response.compactRevision)" }
       joined.events += response.events
     }
@@ -106,23 +106,23 @@ private struct Replay: ~Copyable {
     var buffer = ByteBuffer()
     switch method {
     case "KV/Range":
-      let range = try RequestCheck.range(request)
-      try space.range(range, identity: nil, header: header, into: &buffer)
+      let range = try RequestValidator.decodeValidRange(request)
+      try space.writeRangeResponse(range, identity: nil, header: header, into: &buffer)
       return buffer.take()
     case "KV/Put":
-      _ = try RequestCheck.put(request)
+      _ = try RequestValidator.decodeValidPut(request)
       return try apply(.put, request)
     case "KV/DeleteRange":
-      _ = try RequestCheck.deleteRange(request)
+      _ = try RequestValidator.decodeValidDeleteRange(request)
       return try apply(.deleteRange, request)
     case "KV/Txn":
-      let transaction = try RequestCheck.transaction(request)
+      let transaction = try RequestValidator.decodeValidTransaction(request)
       guard transaction.isReadOnly else { return try apply(.transaction, request) }
-      try space.readOnlyTransaction(transaction, identity: nil, header: header, into: &buffer)
+      try space.writeReadOnlyTxnResponse(transaction, identity: nil, header: header, into: &buffer)
       return buffer.take()
     case "KV/Compact": return try apply(.compact, request)
     case "Lease/LeaseGrant":
-      let grant = try RequestCheck.leaseGrant(request, ttlMin: 2, chosenID: 1)
+      let grant = try RequestValidator.prepareLeaseGrant(request, ttlMin: 2, chosenID: 1)
       return try apply(.leaseGrant, grant.encoded)
     case "Lease/LeaseRevoke": return try apply(.leaseRevoke, request)
     default: preconditionFailure("an unknown method in a recording")

@@ -44,7 +44,7 @@ final class Store {
   func apply<Response: ProtobufMessage>(
     _ kind: KVCommand.Kind, _ body: some ProtobufMessage, as type: Response.Type = Response.self
   ) throws(KVError) -> Response {
-    try RequestCheck.decode(try apply(kind, body.encoded))
+    try RequestValidator.decode(try apply(kind, body.encoded))
   }
 
   /// Advances the cluster time, which expires the leases that are due.
@@ -64,7 +64,7 @@ final class Store {
     let request = PutRequest(
       key: key, value: value, lease: lease, prevKv: prevKv, ignoreValue: ignoreValue,
       ignoreLease: ignoreLease)
-    _ = try RequestCheck.put(request.encoded)
+    _ = try RequestValidator.decodeValidPut(request.encoded)
     return try apply(.put, request)
   }
 
@@ -73,25 +73,25 @@ final class Store {
     _ key: Bytes, _ end: Bytes = "", prevKv: Bool = false
   ) throws(KVError) -> DeleteRangeResponse {
     let request = DeleteRangeRequest(key: key, rangeEnd: end, prevKv: prevKv)
-    _ = try RequestCheck.deleteRange(request.encoded)
+    _ = try RequestValidator.decodeValidDeleteRange(request.encoded)
     return try apply(.deleteRange, request)
   }
 
   @discardableResult
   func transaction(_ request: TxnRequest) throws(KVError) -> TxnResponse {
-    let checked = try RequestCheck.transaction(request.encoded)
+    let checked = try RequestValidator.decodeValidTransaction(request.encoded)
     guard checked.isReadOnly else { return try apply(.transaction, request) }
     var buffer = ByteBuffer()
-    try space.readOnlyTransaction(
+    try space.writeReadOnlyTxnResponse(
       checked, identity: identity, header: Store.header, into: &buffer)
-    return try RequestCheck.decode(buffer.bytes)
+    return try RequestValidator.decode(buffer.bytes)
   }
 
   func range(_ request: RangeRequest) throws(KVError) -> RangeResponse {
-    let checked = try RequestCheck.range(request.encoded)
+    let checked = try RequestValidator.decodeValidRange(request.encoded)
     var buffer = ByteBuffer()
-    try space.range(checked, identity: identity, header: Store.header, into: &buffer)
-    return try RequestCheck.decode(buffer.bytes)
+    try space.writeRangeResponse(checked, identity: identity, header: Store.header, into: &buffer)
+    return try RequestValidator.decode(buffer.bytes)
   }
 
   func range(_ key: Bytes, _ end: Bytes = "", revision: Int64 = 0) throws(KVError) -> RangeResponse
@@ -105,7 +105,7 @@ final class Store {
   }
 
   func finishCompaction() {
-    while space.isCompacting { space.compactSlice(bytesMax: 1) }
+    while space.isCompacting { space.advanceCompaction(bytesMax: 1) }
   }
 
   @discardableResult
@@ -124,10 +124,10 @@ final class Store {
 
   func timeToLive(_ id: Int64, keys: Bool = false) throws(KVError) -> LeaseTimeToLiveResponse {
     var buffer = ByteBuffer()
-    try space.leaseTimeToLive(
+    try space.writeLeaseTimeToLiveResponse(
       LeaseTimeToLiveRequest(id: id, keys: keys), identity: identity, clusterMilliseconds: time,
       header: Store.header, into: &buffer)
-    return try RequestCheck.decode(buffer.bytes)
+    return try RequestValidator.decode(buffer.bytes)
   }
 
   // MARK: Watches
@@ -139,7 +139,7 @@ final class Store {
   }
 
   func send(_ request: WatchRequest.RequestUnion, stream: UInt64 = 1) {
-    space.watch(
+    space.handleWatchRequest(
       stream: stream, request: WatchRequest(requestUnion: request), identity: identity, now: now,
       header: Store.header, into: &watches)
   }
@@ -152,7 +152,7 @@ final class Store {
 
   /// Returns whether there is more to do.
   func pumpOnce(bytesMax: Int = 1 << 20) -> Bool {
-    space.pumpWatches(
+    space.deliverWatchEvents(
       bytesMax: bytesMax, now: now, progressPeriod: .seconds(600), header: Store.header,
       into: &watches)
   }
@@ -162,7 +162,7 @@ final class Store {
     var responses: [UInt64: [WatchResponse]] = [:]
     for item in watches.items {
       do throws(KVError) {
-        let response: WatchResponse = try RequestCheck.decode(watches.buffer.bytes[item.bytes])
+        let response: WatchResponse = try RequestValidator.decode(watches.buffer.bytes[item.bytes])
         responses[item.stream, default: []].append(response)
       } catch {
         preconditionFailure("a watch response is not protobuf: \(error)")

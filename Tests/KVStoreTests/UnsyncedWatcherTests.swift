@@ -37,9 +37,9 @@ import Testing
     func key(_ number: Int) -> Bytes { Bytes("k\(1000 + number)") }
     func write(_ count: Int) throws {
       for _ in 0..<count {
-        let (key, before) = (key(random.below(400)), store.space.revision)
-        let isDelete = random.below(5) == 0
-        let size = random.below(500) == 0 ? 200_000 : 10
+        let (key, before) = (key(random.randomBelow(400)), store.space.revision)
+        let isDelete = random.randomBelow(5) == 0
+        let size = random.randomBelow(500) == 0 ? 200_000 : 10
         if isDelete {
           try store.delete(key)
         } else {
@@ -56,19 +56,19 @@ import Testing
     try write(6000)
     for _ in 0..<40 {
       for _ in 0..<5 {
-        let (first, width) = (random.below(400), [0, 0, 2, 5, 400][random.below(5)])
+        let (first, width) = (random.randomBelow(400), [0, 0, 2, 5, 400][random.randomBelow(5)])
         var request = WatchCreateRequest(
           key: key(first), rangeEnd: width == 0 ? "" : key(first + width))
-        request.startRevision = Int64(2 + random.below(history.count))
+        request.startRevision = Int64(2 + random.randomBelow(history.count))
         request.watchID = Int64(requests.count + 1)
-        request.prevKv = random.below(2) == 0
-        request.filters = random.below(4) == 0 ? [.nodelete] : []
+        request.prevKv = random.randomBelow(2) == 0
+        request.filters = random.randomBelow(4) == 0 ? [.nodelete] : []
         requests.append(request)
-        store.watch(request, stream: UInt64(random.below(8)))
+        store.watch(request, stream: UInt64(random.randomBelow(8)))
       }
-      store.space.setCongested(stream: UInt64(random.below(8)), random.below(2) == 0)
-      try write(random.below(200))
-      _ = store.pumpOnce(bytesMax: 1 << (10 + random.below(11)))
+      store.space.setCongested(stream: UInt64(random.randomBelow(8)), random.randomBelow(2) == 0)
+      try write(random.randomBelow(200))
+      _ = store.pumpOnce(bytesMax: 1 << (10 + random.randomBelow(11)))
       record(store.takeResponses())
     }
     for stream in 0..<UInt64(8) { store.space.setCongested(stream: stream, false) }

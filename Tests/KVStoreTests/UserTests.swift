@@ -103,10 +103,10 @@ import Testing
     var readable: Set<Int> = []
     func key(_ number: Int) -> Bytes { Bytes([UInt8(100 + number)]) }
     for _ in 0..<6 {
-      let start = random.below(20)
-      let end = start + 1 + random.below(5)
+      let start = random.randomBelow(20)
+      let end = start + 1 + random.randomBelow(5)
       let kind: AuthPermission.Kind =
-        readable.contains(start) || random.below(4) > 0 ? .read : .write
+        readable.contains(start) || random.randomBelow(4) > 0 ? .read : .write
       try grant(key(start), key(end), kind)
       if kind == .read { readable.formUnion(start..<end) }
     }
@@ -120,7 +120,7 @@ import Testing
   }
 
   @Test func `users and roles are restored from a checkpoint`() throws {
-    let (app, checkpoint) = (client(token: "app"), store.space.checkpoint())
+    let (app, checkpoint) = (client(token: "app"), store.space.makeCheckpoint())
     store.space = try KeySpaceRestorer(manifest: checkpoint.manifest).finish()
     #expect(store.space.tokenSecret == "the-secret")
     #expect([put("/app/k", as: app), put("k", as: app)] == [.ok, .permissionDenied])
@@ -143,17 +143,17 @@ import Testing
   @Test(arguments: UInt64(1)...4)
   func `a corrupt manifest or auth change never causes a trap`(seed: UInt64) {
     var random = PRNG(seed: seed)
-    let manifest = store.space.checkpoint().manifest.array.dropLast(4)
+    let manifest = store.space.makeCheckpoint().manifest.array.dropLast(4)
     var restored = 0
     for _ in 0..<500 {
       var body = ByteBuffer()
       var bytes = Array(manifest)
-      bytes[random.below(bytes.count)] = UInt8(random.below(256))
+      bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(256))
       body.write(Bytes(bytes))
       body.write(littleEndian: CRC32C.checksum(Bytes(bytes)))
       if (try? KeySpaceRestorer.segments(of: body.take())) != nil { restored += 1 }
-      let kind = AuthChange.Kind(rawValue: UInt64(random.below(12))) ?? .enable
-      let request = Bytes((0..<random.below(8)).map { _ in [10, 18, 1, 0, 97][random.below(5)] })
+      let kind = AuthChange.Kind(rawValue: UInt64(random.randomBelow(12))) ?? .enable
+      let request = Bytes((0..<random.randomBelow(8)).map { _ in [10, 18, 1, 0, 97][random.randomBelow(5)] })
       store.identity = .store
       _ = try? store.apply(.auth, AuthChange(kind, request: request, secret: "").encoded)
     }

@@ -291,7 +291,7 @@ import Testing
 
   @Test func `a second desired prefix for the same actual prefix is rejected`() throws {
     simulation.configuration = PrefixReconciler.Configuration(
-      keys: try ReconcilerKeys(desired: "/typo/", actual: "/a/"), identity: "other", entropy: 2)
+      keys: try ReconcilerPrefixes(desired: "/typo/", actual: "/a/"), identity: "other", entropy: 2)
     let other = simulation.start()
     simulation.run()
     #expect(
@@ -313,7 +313,7 @@ import Testing
   init() throws {
     simulation = try Simulation()
     simulation.configuration = PrefixReconciler.Configuration(
-      keys: try ReconcilerKeys(desired: "/d/", actual: "/a/", isBatch: true), identity: "copy",
+      keys: try ReconcilerPrefixes(desired: "/d/", actual: "/a/", isBatch: true), identity: "copy",
       entropy: 1)
     simulation.start()
     simulation.run()
@@ -352,13 +352,13 @@ import Testing
     ("d/", "/"), ("/rec", "a/"), ("/d/", "/registry/pods/"),
   ])
   func `prefixes must not be empty, overlapping or reserved`(desired: String, actual: String) {
-    #expect(throws: ReconcilerKeys.Failure.self) {
-      try ReconcilerKeys(desired: desired, actual: actual)
+    #expect(throws: ReconcilerPrefixes.Failure.self) {
+      try ReconcilerPrefixes(desired: desired, actual: actual)
     }
   }
 
   @Test func `each actual prefix has its own state prefix`() throws {
-    let keys = try ReconcilerKeys(desired: "/registry/pods/", actual: "/a-1/é %2F")
+    let keys = try ReconcilerPrefixes(desired: "/registry/pods/", actual: "/a-1/é %2F")
     #expect(keys.state == "/reconcilers/%2Fa-1%2F%C3%A9%20%252F/")
   }
 }
@@ -371,7 +371,7 @@ import Testing
     simulation.configuration.concurrency = 1 + Int(seed % 4)
     // Other clients create actual keys, too.
     simulation.configuration.adoptsKeys = seed.isMultiple(of: 2)
-    (simulation.delays, simulation.faults) = (Ratio(seed % 3, in: 4), Ratio(1, in: 12))
+    (simulation.delays, simulation.faults) = (Probability(seed % 3, in: 4), Probability(1, in: 12))
     simulation.start()
     simulation.start()
     for _ in 0..<1200 {
@@ -394,14 +394,14 @@ import Testing
   }
 
   private func injectFault(_ simulation: Simulation) {
-    let key = "k\(simulation.random.below(8))"
-    let value = simulation.random.chance(Ratio(2, in: 5)) ? nil : "v\(simulation.random.below(3))"
-    let replica = simulation.replicas[simulation.random.below(simulation.replicas.count)]
+    let key = "k\(simulation.random.randomBelow(8))"
+    let value = simulation.random.randomBool(Probability(2, in: 5)) ? nil : "v\(simulation.random.randomBelow(3))"
+    let replica = simulation.replicas[simulation.random.randomBelow(simulation.replicas.count)]
     if replica.hasStopped {
       simulation.kill(replica)
       simulation.start()
     }
-    switch simulation.random.below(400) {
+    switch simulation.random.randomBelow(400) {
     case 0..<80: simulation.setDesired(key, value)
     case 80..<88 where simulation.configuration.adoptsKeys || simulation.markers.contains(key):
       simulation.store.set(Bytes("/a/" + key), value)

@@ -19,7 +19,7 @@ final class Simulation {
     var wasPaused = false
     var isIsolated = false
     var hasStopped = false
-    var failure: PrefixReconciler.Failure?
+    var failure: PrefixReconciler.FatalFailure?
 
     init(_ core: PrefixReconciler) {
       self.core = core
@@ -43,9 +43,9 @@ final class Simulation {
   var hangingKeys: Set<String> = []
   var deliversWatchEvents = true
   /// The probability that a request, a watch or a run is delayed in a step.
-  var delays = Ratio.never
+  var delays = Probability.never
   /// The probability that a run fails, or that a request times out and may be applied later.
-  var faults = Ratio.never
+  var faults = Probability.never
   private var requests: [(copy: Replica, id: StoreCallID?, call: StoreCall)] = []
 
   static let stepDuration = Duration.milliseconds(50)
@@ -53,7 +53,7 @@ final class Simulation {
   init(seed: UInt64 = 1) throws {
     random = PRNG(seed: seed)
     configuration = PrefixReconciler.Configuration(
-      keys: try ReconcilerKeys(desired: "/d/", actual: "/a/"), identity: "copy", entropy: seed)
+      keys: try ReconcilerPrefixes(desired: "/d/", actual: "/a/"), identity: "copy", entropy: seed)
     configuration.leaseSeconds = 3
   }
 
@@ -92,7 +92,7 @@ final class Simulation {
       }
       guard !replica.events.isEmpty else { continue }
       var effects: [PrefixReconciler.Effect] = []
-      let moment = Moment(instant: now, wall: WallTime(milliseconds: 0))
+      let moment = ClockReading(instant: now, wall: WallTime(milliseconds: 0))
       replica.core.step(replica.events, at: moment, into: &effects)
       replica.events = []
       for effect in effects { perform(effect, of: replica) }
@@ -129,11 +129,11 @@ final class Simulation {
     requests = []
     for (replica, id, call) in pending {
       // A request that has timed out stays in flight for much longer.
-      if replica.isIsolated || random.chance(id == nil ? Ratio(19, in: 20) : delays) {
+      if replica.isIsolated || random.randomBool(id == nil ? Probability(19, in: 20) : delays) {
         requests.append((replica, id, call))
-      } else if let id, random.chance(faults) {
+      } else if let id, random.randomBool(faults) {
         replica.events.append(.store(.completed(id, .unknown)))
-        if random.chance(Ratio(1, in: 2)) {
+        if random.randomBool(Probability(1, in: 2)) {
           _ = apply(call)
         } else {
           requests.append((replica, nil, call))
@@ -173,7 +173,7 @@ final class Simulation {
 
   private func deliverWatchEvents(to replica: Replica) {
     for (id, watch) in replica.watches.sorted(by: { $0.key < $1.key }) {
-      guard watch.next <= store.revision, !random.chance(delays) else { continue }
+      guard watch.next <= store.revision, !random.randomBool(delays) else { continue }
       guard watch.next > store.compacted else {
         replica.watches[id] = nil
         replica.events.append(.store(.delivered(id, .compacted(oldest: store.compacted + 1))))
@@ -189,11 +189,11 @@ final class Simulation {
 
   private func finishRuns(of replica: Replica) {
     for (key, run) in replica.runs.sorted(by: { $0.key < $1.key }) {
-      guard run.isCancelled || !(hangingKeys.contains(key.text) || random.chance(delays)) else {
+      guard run.isCancelled || !(hangingKeys.contains(key.text) || random.randomBool(delays)) else {
         continue
       }
       replica.runs[key] = nil
-      if run.isCancelled || failingKeys.contains(key.text) || random.chance(faults) {
+      if run.isCancelled || failingKeys.contains(key.text) || random.randomBool(faults) {
         replica.events.append(.finished(key: key, .failed(reason: "exit status 1")))
         continue
       }

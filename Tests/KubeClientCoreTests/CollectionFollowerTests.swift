@@ -19,14 +19,14 @@ import Testing
   {
     var changes: [CollectionChange] = []
     let bytes = Bytes(body)
-    follower.begin(status: status)
+    follower.beginResponse(status: status)
     do {
       for start in stride(from: 0, to: bytes.count, by: size) {
         try follower.receive(bytes[start..<min(start + size, bytes.count)], into: &changes)
       }
-      try follower.end(into: &changes)
+      try follower.endResponse(into: &changes)
     } catch {
-      follower.fail(error, into: &changes)
+      follower.handleFailure(error, into: &changes)
     }
     return changes
   }

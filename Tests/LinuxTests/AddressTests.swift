@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test func `localhost resolves to both loopback addresses without a resolver`() throws {
-    let found = try Resolver.resolve("localhost", port: 7)
+    let found = try HostNameResolver.resolve("localhost", port: 7)
     #expect(
       found == [SocketAddress(.loopbackV4, port: 7), SocketAddress(.loopbackV6, port: 7)])
   }
@@ -46,7 +46,7 @@ import Testing
   @Test func `resolving an invalid name fails with a reason`() {
     // RFC 6761 section 6.4: `invalid.` never resolves.
     do {
-      let found = try Resolver.resolve("nothing.invalid", port: 1)
+      let found = try HostNameResolver.resolve("nothing.invalid", port: 1)
       Issue.record("resolved to \(found)")
     } catch .failed(let host, let reason) {
       #expect(host == "nothing.invalid" && !reason.isEmpty)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct `The hardware checksum` {
   @Test func `the hardware checksum equals the table-based one at every length and alignment`() {
     var random = PRNG(seed: 1)
-    let noise = Bytes((0..<5000).map { _ in UInt8(random.below(256)) })
+    let noise = Bytes((0..<5000).map { _ in UInt8(random.randomBelow(256)) })
     // Without the instruction, the lookup tables are used, which the test vectors of RFC 3720
     // verify.
     let step = Machine.hardwareChecksumStep

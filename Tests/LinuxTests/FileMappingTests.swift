@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct `Mapped files` {
   private func withFile(_ content: [UInt8], _ body: (String) throws -> Void) throws {
-    let path = "/tmp/keelson-mapping-\(Machine.processID)-\(Machine.randomWord())"
+    let path = "/tmp/keelson-mapping-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.replace(path, with: Bytes(content))
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
     try body(path)
@@ -39,7 +39,7 @@ import Testing
 
 @Suite struct `A shared memory-mapped page` {
   @Test func `a write reaches the file immediately and persists after unmapping`() throws {
-    let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomWord())"
+    let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.replace(path, with: Bytes([UInt8](repeating: 0, count: 64)))
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
     do {
@@ -58,7 +58,7 @@ import Testing
   }
 
   @Test func `mapping fails if the file is too short`() throws {
-    let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomWord())"
+    let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.replace(path, with: "short")
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
     #expect(throws: Errno.invalid) { _ = try SharedPage(path, count: 64) }

@@ -6,7 +6,7 @@ import Testing
   private let directory: String
 
   init() throws {
-    directory = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomWord())"
+    directory = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(directory)
   }
 
@@ -60,7 +60,7 @@ import Testing
     try Files.makeDirectories(path("x/y/z") + "/")
     try Files.makeDirectories(path("x/y/z"))
     try Files.replace(path("x/y/file"), with: "1")
-    try Files.makeLink(path("x/link"), to: "/etc")
+    try Files.makeSymbolicLink(path("x/link"), to: "/etc")
     #expect(try Files.list(path("x")) == ["link", "y"])
     #expect(try Files.linkTarget(path("x/link")) == "/etc")
     #expect(try Files.status(path("x/link"), followLinks: false).kind == .link)
@@ -84,7 +84,7 @@ import Testing
     let file = try Files.open(path("a"), [.write, .create])
     try file.allocate(from: 0, count: 1 << 20)
     #expect(try file.status().allocatedBytes >= 1 << 20)
-    #expect(try Files.space(directory).availableBytes > 0)
+    #expect(try Files.fileSystemSpace(directory).availableBytes > 0)
   }
 
   @Test func `a write to a full device fails with ENOSPC`() throws {

@@ -7,7 +7,7 @@ private final class ScratchDirectory {
   let path: String
 
   init() throws {
-    path = "/tmp/keelson-linux-\(String(Machine.randomWord(), radix: 16))"
+    path = "/tmp/keelson-linux-\(String(Machine.randomUInt64(), radix: 16))"
     try Files.makeDirectory(path)
   }
 
@@ -25,7 +25,7 @@ private final class ScratchDirectory {
 
   @Test func `a gated process exists before it runs, and runs when the gate opens`() throws {
     let scratch = try ScratchDirectory()
-    let gated = try GatedProcess(touching(scratch.path + "/file"))
+    let gated = try PausedChildProcess(touching(scratch.path + "/file"))
     let pid = gated.pid
     #expect(try ProcessStatus.read(pid: pid)?.isZombie == false)
     #expect(!Files.exists(scratch.path + "/file"))
@@ -37,7 +37,7 @@ private final class ScratchDirectory {
 
   @Test func `a gated process exits without running if the gate never opens`() throws {
     let scratch = try ScratchDirectory()
-    var gated: GatedProcess? = try GatedProcess(touching(scratch.path + "/file"))
+    var gated: PausedChildProcess? = try PausedChildProcess(touching(scratch.path + "/file"))
     let process = Process(pid: gated?.pid ?? 0)
     gated = nil
     #expect(try process.wait() == .exited(code: 125))
@@ -45,7 +45,7 @@ private final class ScratchDirectory {
   }
 
   @Test func `an exec error is reported and the process is reaped`() throws {
-    let gated = try GatedProcess(ProcessSpecification("/no/such"))
+    let gated = try PausedChildProcess(ProcessSpecification("/no/such"))
     let pid = gated.pid
     do {
       _ = try gated.resume()

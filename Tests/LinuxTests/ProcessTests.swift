@@ -89,20 +89,20 @@ import Testing
 
   @Test func `a process exits on SIGTERM and is reaped once`() throws {
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
-    #expect(try process.poll() == nil)
+    #expect(try process.reapIfExited() == nil)
     let descriptor = try ProcessDescriptor(pid: process.pid)
     try descriptor.signal(.terminate)
     #expect(try process.wait() == .killed(.terminate))
     #expect(throws: Errno.noProcess) { try descriptor.signal(.terminate) }
-    #expect(throws: Errno.noChild) { _ = try process.poll() }
+    #expect(throws: Errno.noChild) { _ = try process.reapIfExited() }
     #expect(throws: Errno.noProcess) { _ = try ProcessDescriptor(pid: process.pid) }
   }
 
   @Test func `commands are looked up in the search path`() {
-    #expect(Process.find("sh", path: "/nowhere:/bin") == "/bin/sh")
-    #expect(Process.find("sh", path: "/nowhere") == nil)
-    #expect(Process.find("/bin/sh", path: "") == "/bin/sh")
-    #expect(Process.find("passwd", path: "/etc") == nil, "not executable")
+    #expect(Process.findExecutable("sh", path: "/nowhere:/bin") == "/bin/sh")
+    #expect(Process.findExecutable("sh", path: "/nowhere") == nil)
+    #expect(Process.findExecutable("/bin/sh", path: "") == "/bin/sh")
+    #expect(Process.findExecutable("passwd", path: "/etc") == nil, "not executable")
   }
 
   @Test func `a process can read its own status`() throws {
@@ -128,7 +128,7 @@ import Testing
     #expect(try run("getconf PAGESIZE").output == "\(Machine.pageBytes)\n")
     let variable = Machine.environmentValue("PATH")
     #expect(try run("echo \"$PATH\"").output == (variable ?? "") + "\n")
-    #expect(Machine.randomWord() != Machine.randomWord())
+    #expect(Machine.randomUInt64() != Machine.randomUInt64())
     let wall = try run("date +%s").output.dropLast()
     let seconds = try #require(Int64(wall))
     #expect(abs(Machine.wallTime().milliseconds / 1000 - seconds) <= 2)
@@ -194,7 +194,7 @@ import Testing
     let hierarchy = try CgroupHierarchy.discover()
     for (_, directory) in hierarchy.controllerMounts { #expect(Files.exists(directory)) }
     if let unified = hierarchy.unifiedMount {
-      #expect(try Files.space(unified).fileSystem == 0x6367_7270)
+      #expect(try Files.fileSystemSpace(unified).fileSystem == 0x6367_7270)
     }
   }
 }

@@ -69,14 +69,14 @@ import Testing
         "07" + destination("08000300030000000800040001000000")
       ),
     ]
-    let batch = try IPVSFamily(message(Self.familyResponse)).batch(table.map(\.command)[...])
-    let written = try NetlinkMessage.all(in: batch.bytes)
+    let batch = try IPVSRequestBuilder(message(Self.familyResponse)).encodeBatch(table.map(\.command)[...])
+    let written = try NetlinkMessage.decodeAll(in: batch.bytes)
     #expect(written.map(\.type) == table.map { _ in 0x20 })
     for (row, ours) in zip(table, written) {
       let captured = try message(row.sent)
       // ipvsadm pads addresses to the IPv6 address length.
       let nests = try zip(captured.attributes(after: 4), row.needed).map { nest, needed in
-        let fields = try nest.nested().filter { needed.contains($0.type) }.map {
+        let fields = try nest.nestedAttributes().filter { needed.contains($0.type) }.map {
           $0.value.count == 16 ? NetlinkAttribute($0.type, bytes: $0.value.prefix(4)) : $0
         }
         return NetlinkAttribute(nest.type, nesting: fields)
@@ -101,23 +101,23 @@ import Testing
         .init(endpoint(0x0AF4_0103, 53), weight: 7, isTranslated: false)
       ],
     ]
-    #expect(try IPVSListing.destinations(in: Self.listing) == expected)
+    #expect(try IPVSProcFileParser.destinations(in: Self.listing) == expected)
   }
 
   @Test func `corrupted IPVS responses are rejected without a trap`() throws {
     let readers: [(Bytes, (NetlinkMessage) throws -> Any?)] = [
-      (try message(Self.familyResponse).payload, { try IPVSFamily($0) }),
+      (try message(Self.familyResponse).payload, { try IPVSRequestBuilder($0) }),
       (try message(Self.serviceResponse).payload, { try IPVSService($0) }),
       (try message(Self.destinationResponse).payload, { try IPVSDestination($0) }),
-      (Self.listing, { try IPVSListing.destinations(in: $0.payload) }),
+      (Self.listing, { try IPVSProcFileParser.destinations(in: $0.payload) }),
     ]
     var random = PRNG(seed: 1)
     for (allFields, read) in readers {
       var rejections = 0
       for round in 0..<1000 {
         var bytes = allFields.array
-        if round.isMultiple(of: 4) { bytes.removeLast(random.below(bytes.count)) }
-        for _ in 0..<3 { bytes[random.below(bytes.count)] = UInt8(random.below(1 << (round % 9))) }
+        if round.isMultiple(of: 4) { bytes.removeLast(random.randomBelow(bytes.count)) }
+        for _ in 0..<3 { bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9))) }
         do { _ = try read(NetlinkMessage(type: 0, header: Bytes(bytes))) } catch { rejections += 1 }
       }
       #expect((1..<1000).contains(rejections))

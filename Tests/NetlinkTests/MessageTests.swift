@@ -18,7 +18,7 @@ import Testing
     (unreachable.kind, unreachable.metric) = (.unreachable, 77)
     let table: [(command: String, request: NetlinkMessage, head: String, payload: String)] = [
       (
-        "link set v0 up", NetworkLink.setUp(index: 7),
+        "link set v0 up", NetworkLink.linkUpRequest(index: 7),
         "2000000010000500", "00000000070000000100000001000000"
       ),
       (
@@ -54,7 +54,7 @@ import Testing
       "4000000002000000b7bd2d6ba24c0000efffffff2c00000018000506b7bd2d6b00000000"
       + "02200000fe03fd0100000000080001000af400020800040007000000"
     let datagram = try #require(Hex.decode(Self.routeResponse + accepted + rejected))
-    let messages = try NetlinkMessage.all(in: datagram)
+    let messages = try NetlinkMessage.decodeAll(in: datagram)
     let verdicts = try messages.map { try $0.statusCode() }
     #expect(verdicts == [nil, 0, 17])
     let route = try #require(try NetworkRoute(messages[0]))
@@ -68,16 +68,16 @@ import Testing
     var random = PRNG(seed: 1)
     var errors: Set<NetlinkError> = []
     for round in 0..<4000 {
-      var bytes = Array(intact.prefix(8 + random.below(intact.count)))
+      var bytes = Array(intact.prefix(8 + random.randomBelow(intact.count)))
       bytes[0] = UInt8(bytes.count)
-      for _ in 0..<3 { bytes[random.below(bytes.count)] = UInt8(random.below(1 << (round % 9))) }
+      for _ in 0..<3 { bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9))) }
       do throws(NetlinkError) {
-        for message in try NetlinkMessage.all(in: Bytes(bytes)) {
+        for message in try NetlinkMessage.decodeAll(in: Bytes(bytes)) {
           switch round % 4 {
-          case 0: _ = try (message.statusCode(), message.explanation())
+          case 0: _ = try (message.statusCode(), message.extendedErrorMessage())
           case 1: _ = try NetworkRoute(message)
           case 2: _ = try NetworkLink(message)
-          default: _ = try TrackedFlow(message)
+          default: _ = try ConntrackEntry(message)
           }
         }
       } catch {

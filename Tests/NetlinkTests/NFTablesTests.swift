@@ -22,7 +22,7 @@ import Testing
   }
 
   @Test func `only differences are written`() throws {
-    let messages = try NetlinkMessage.all(in: dump)
+    let messages = try NetlinkMessage.decodeAll(in: dump)
     let other = layout(port: 54)
     let cases: [(table: String, wanted: NFTLayout, changes: [NFTChange]?)] = [
       ("ours", layout(), []),
@@ -34,7 +34,7 @@ import Testing
       #expect(
         try NFTListing(of: table, family: .v4, from: messages).changes(toward: expected) == changes)
     }
-    #expect(try NFTElement.all(in: messages[messages.count - 2]) == elements)
+    #expect(try NFTElement.decodeAll(in: messages[messages.count - 2]) == elements)
   }
 
   @Test func `an element that appears twice in a dump is deleted once`() {
@@ -49,11 +49,11 @@ import Testing
     let intact = dump.array
     for _ in 0..<3000 {
       var bytes = intact
-      bytes[random.below(bytes.count)] = UInt8(random.below(256))
+      bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(256))
       do {
-        let messages = try NetlinkMessage.all(in: Bytes(bytes))
+        let messages = try NetlinkMessage.decodeAll(in: Bytes(bytes))
         _ = try NFTListing(of: "ours", family: .v4, from: messages).changes(toward: layout())
-        _ = try messages.suffix(2).map(NFTElement.all)
+        _ = try messages.suffix(2).map(NFTElement.decodeAll)
       } catch {
         rejections += 1
       }

@@ -31,7 +31,7 @@ import Testing
   @Test func `routing requests are encoded to the same bytes that ip sends`() {
     let table: [(command: String, request: NetlinkMessage, type: UInt16, payload: String)] = [
       (
-        "link set v1 master br0", NetworkLink.join(index: 6, bridge: 2), 16,
+        "link set v1 master br0", NetworkLink.joinBridgeRequest(index: 6, bridge: 2), 16,
         "0000000006000000000000000000000008000a0002000000"
       ),
       (
@@ -94,8 +94,8 @@ import Testing
     #expect(value == expected)
     var random = PRNG(seed: 1)
     for _ in 0..<2000 {
-      var bytes = Array(intact.array.prefix(1 + random.below(2 * intact.count)))
-      bytes[random.below(bytes.count)] = UInt8(random.below(256))
+      var bytes = Array(intact.array.prefix(1 + random.randomBelow(2 * intact.count)))
+      bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(256))
       _ = try? read(NetlinkMessage(type: 0, header: Bytes(bytes)))
     }
   }

@@ -56,7 +56,7 @@ import Testing
   ) throws {
     var core = AgentCore(AgentCore.Configuration(node: "n1"))
     var effects: [AgentCore.Effect] = []
-    let moment = Moment(
+    let moment = ClockReading(
       instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1_000_000))
     let pod = try legacyPod(spec, container)
     core.step([.start(AgentCore.RecoveredState(pods: [pod]))], at: moment, into: &effects)

@@ -21,59 +21,59 @@ import Testing
       "/nodes/n1/desired/pods/../x", "/nodes/n1/actual/pods/u1", "/nodes/n1/actual/node",
       "/nodes/n1/", "/other", "",
     ]
-    return keys[random.below(keys.count)]
+    return keys[random.randomBelow(keys.count)]
   }
 
   private func entry(_ random: inout PRNG) -> KeyValue {
     let numbers: [Int64] = [.min, -1, 0, 1, 2, 7, .max]
     return KeyValue(
-      key: key(&random), createRevision: numbers[random.below(numbers.count)],
-      modRevision: numbers[random.below(numbers.count)], version: 1,
-      value: Self.values[random.below(Self.values.count)],
-      lease: numbers[random.below(numbers.count)])
+      key: key(&random), createRevision: numbers[random.randomBelow(numbers.count)],
+      modRevision: numbers[random.randomBelow(numbers.count)], version: 1,
+      value: Self.values[random.randomBelow(Self.values.count)],
+      lease: numbers[random.randomBelow(numbers.count)])
   }
 
   private func range(_ random: inout PRNG) -> RangeResponse {
     RangeResponse(
-      header: random.chance(Ratio(1, in: 3))
-        ? nil : ResponseHeader(revision: random.chance(Ratio(1, in: 9)) ? .max : 40),
-      kvs: (0..<random.below(5)).map { _ in entry(&random) })
+      header: random.randomBool(Probability(1, in: 3))
+        ? nil : ResponseHeader(revision: random.randomBool(Probability(1, in: 9)) ? .max : 40),
+      kvs: (0..<random.randomBelow(5)).map { _ in entry(&random) })
   }
 
   private func storeResult(_ random: inout PRNG) -> StoreResult {
-    switch random.below(8) {
+    switch random.randomBelow(8) {
     case 0: return .range(range(&random))
     case 1, 2:
-      let responses = (0..<random.below(3)).map { _ in
-        ResponseOp(response: random.chance(Ratio(1, in: 4)) ? nil : .range(range(&random)))
+      let responses = (0..<random.randomBelow(3)).map { _ in
+        ResponseOp(response: random.randomBool(Probability(1, in: 4)) ? nil : .range(range(&random)))
       }
       return .txn(
         TxnResponse(
-          header: ResponseHeader(revision: Int64(random.below(100))),
-          succeeded: random.chance(Ratio(1, in: 2)), responses: responses))
-    case 3: return .leaseGrant(LeaseGrantResponse(id: Int64(random.below(3)), ttl: 10))
-    case 4: return .leaseKeepAlive(ttlSeconds: Int64(random.below(12)) - 1)
+          header: ResponseHeader(revision: Int64(random.randomBelow(100))),
+          succeeded: random.randomBool(Probability(1, in: 2)), responses: responses))
+    case 3: return .leaseGrant(LeaseGrantResponse(id: Int64(random.randomBelow(3)), ttl: 10))
+    case 4: return .leaseKeepAlive(ttlSeconds: Int64(random.randomBelow(12)) - 1)
     case 5: return .rejected(.noSpace)
     case 6: return .unknown
     default: return .leaseRevoke
     }
   }
 
-  private func moment(_ now: Instant) -> Moment {
-    Moment(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
+  private func moment(_ now: Instant) -> ClockReading {
+    ClockReading(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
   }
 
   private func podEvent(_ random: inout PRNG) -> PodRuntimeEvent {
-    let uid = "u\(random.below(3))"
+    let uid = "u\(random.randomBelow(3))"
     let exit = ContainerExit(
-      attempt: random.below(3), code: 1, reason: .error, startedAt: WallTime(milliseconds: 1),
+      attempt: random.randomBelow(3), code: 1, reason: .error, startedAt: WallTime(milliseconds: 1),
       finishedAt: WallTime(milliseconds: 2), ranMilliseconds: .max)
     let record = ObservedPodState(
-      generation: Int64(random.below(4)),
+      generation: Int64(random.randomBelow(4)),
       containers: [ObservedContainerState(name: "a", state: .exited(exit))])
-    switch random.below(7) {
+    switch random.randomBelow(7) {
     case 0:
-      let value = Self.values[random.below(Self.values.count)]
+      let value = Self.values[random.randomBelow(Self.values.count)]
       return .specSaved(
         StoredPod(
           uid: uid, spec: StoredPodSpec(revision: 1, value: value), observedState: record))
@@ -86,11 +86,11 @@ import Testing
       ]
       let purposes: [ContainerCall.Purpose] = [.inspect, .readiness, .liveness, .preStop]
       let call = ContainerCall(
-        uid: uid, spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: random.below(3),
+        uid: uid, spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: random.randomBelow(3),
         process: ProcessIdentity(pid: 7, startTicks: 9, boot: "b"),
-        purpose: purposes[random.below(4)], action: .sleep(seconds: 0), address: "", timeout: .zero)
-      return .callCompleted(call, outcomes[random.below(4)])
-    case 4: return .observed(uid: uid, record, isSupervised: random.chance(Ratio(1, in: 2)))
+        purpose: purposes[random.randomBelow(4)], action: .sleep(seconds: 0), address: "", timeout: .zero)
+      return .callCompleted(call, outcomes[random.randomBelow(4)])
+    case 4: return .observed(uid: uid, record, isSupervised: random.randomBool(Probability(1, in: 2)))
     default: return .supervisorExited(uid: uid, .failed("no"))
     }
   }
@@ -120,21 +120,21 @@ import Testing
         }
       }
       effects = []
-      now = now + .milliseconds(random.below(1000))
-      switch random.below(5) {
+      now = now + .milliseconds(random.randomBelow(1000))
+      switch random.randomBelow(5) {
       case 0, 1:
         guard !calls.isEmpty else { continue }
-        let id = calls.remove(at: random.below(calls.count))
+        let id = calls.remove(at: random.randomBelow(calls.count))
         core.step([.store(.completed(id, storeResult(&random)))], at: moment(now), into: &effects)
       case 2:
         guard let watch = watches.last else { continue }
-        let events = (0..<random.below(4)).map { _ in
+        let events = (0..<random.randomBelow(4)).map { _ in
           Event(
-            type: random.chance(Ratio(1, in: 3)) ? .delete : .put,
-            kv: random.chance(Ratio(1, in: 8)) ? nil : entry(&random))
+            type: random.randomBool(Probability(1, in: 3)) ? .delete : .put,
+            kv: random.randomBool(Probability(1, in: 8)) ? nil : entry(&random))
         }
-        let delivery: StoreDelivery =
-          switch random.below(6) {
+        let delivery: StoreWatchDelivery =
+          switch random.randomBelow(6) {
           case 0: .compacted(oldest: 5)
           case 1: .ended(.permissionDenied)
           default: .events(revision: 9, events)

@@ -316,16 +316,16 @@ import Testing
     var harness = NodeHarness(seed: seed) {
       $0.runtime.startMillisecondsMax = 300
       $0.runtime.stopMillisecondsMax = 3000
-      $0.runtime.exits = Ratio(1, in: 4)
+      $0.runtime.exits = Probability(1, in: 4)
       $0.agent.backoff = RestartBackoff(base: .milliseconds(100), longest: .seconds(1))
     }
     harness.start()
     var desiredUIDs: Set<String> = []
     for step in 0..<120 {
-      let uid = "u\(random.below(6))"
-      switch random.below(12) {
+      let uid = "u\(random.randomBelow(6))"
+      switch random.randomBelow(12) {
       case 0, 1, 2:
-        harness.putPod(uid, grace: Int64(random.below(5)))
+        harness.putPod(uid, grace: Int64(random.randomBelow(5)))
         desiredUIDs.insert(uid)
       case 3:
         harness.deletePod(uid)
@@ -338,12 +338,12 @@ import Testing
         harness.reboot()
         harness.start()
       case 7:
-        harness.isPartitioned = random.chance(Ratio(1, in: 2))
+        harness.isPartitioned = random.randomBool(Probability(1, in: 2))
         if !harness.isPartitioned { harness.failPendingCalls() }
       case 8: harness.store.expire(harness.store.keys["/nodes/n1/heartbeat"]?.lease ?? 0)
       case 9: harness.store.compact()
       case 10: harness.failPendingCalls()
-      default: harness.advance(.milliseconds(random.below(2000)))
+      default: harness.advance(.milliseconds(random.randomBelow(2000)))
       }
       let names = harness.node.runtime.running.map(\.uid)
       try #require(Set(names).count == names.count, "twice at once, step \(step)")
@@ -462,13 +462,13 @@ import Testing
   @Test func `a supervisor failure stays in the pod status until a supervisor runs`() {
     var pod = AgentPod(uid: "u1")
     let value = #"{"metadata":{"name":"u1"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#
-    let moment = Moment(instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1))
+    let moment = ClockReading(instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1))
     let desired = StoredPodSpec(revision: 3, value: Bytes(value))
-    pod.specSaved(StoredPod(uid: "u1", spec: desired), for: PodDecodingContext(), at: moment)
+    pod.handleSpecSaved(StoredPod(uid: "u1", spec: desired), for: PodDecodingContext(), at: moment)
     func state() -> PodStatus.State {
-      pod.report(backoff: RestartBackoff(), host: []).status.containers[0].state
+      pod.makeStatusReport(backoff: RestartBackoff(), host: []).status.containers[0].state
     }
-    pod.supervisorExited(.failed("no space"), now: moment.instant)
+    pod.handleSupervisorExit(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))
     pod.observe(
       ObservedPodState(generation: 1), isSupervisorLockHeld: true, backoff: RestartBackoff(),

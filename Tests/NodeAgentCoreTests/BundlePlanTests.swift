@@ -7,7 +7,7 @@ import Testing
 
 /// Cases that cannot be tested on a single host. test_confinement.py covers the others.
 @Suite struct `OCI bundle planning` {
-  private let host = ContainerHost(architecture: "amd64", memoryBytes: 1 << 30)
+  private let host = ContainerHostProperties(architecture: "amd64", memoryBytes: 1 << 30)
   private let passwd =
     "#ann:x:5:5\nroot:x:0:0::/root\nann:x:1000:1001::/ann\n77:x:0:0\nbig:x:4294967295:0"
   private let group = "staff:x:50:bob,ann\ntorn\nwheel:x:10:root"
@@ -19,27 +19,27 @@ import Testing
     """
 
   private func security(_ containerContext: JSONValue, pod: JSONValue = nil) throws
-    -> ContainerSecurity
+    -> ContainerSecurityContext
   {
-    try ContainerSecurity(
+    try ContainerSecurityContext(
       PodReader(["securityContext": containerContext], path: "c"),
       pod: PodReader(["securityContext": pod], path: "spec"))
   }
 
   private func plan(
-    _ containerContext: JSONValue, on other: ContainerHost? = nil, imageVolumes: [String] = []
-  ) throws -> BundlePlan {
+    _ containerContext: JSONValue, on other: ContainerHostProperties? = nil, imageVolumes: [String] = []
+  ) throws -> OCIBundlePlan {
     var spec = ContainerSpec(name: "c", arguments: ["sh"])
     spec.oci = OCIContainer(imageName: "i", image: LocalImage(id: "i"))
     spec.oci?.security = try security(containerContext)
     spec.oci?.image.volumes = imageVolumes
     var sandbox = Sandbox(id: "s")
     sandbox.mounts = ["/etc/hosts", "/dev/shm"].map { BindMount(source: "sandbox", target: $0) }
-    return BundlePlan(spec, in: sandbox, on: other ?? host)
+    return OCIBundlePlan(spec, in: sandbox, on: other ?? host)
   }
 
-  private func configuration(_ plan: BundlePlan) throws -> JSONValue {
-    plan.configuration(try plan.process(), root: "r", cgroup: "g")
+  private func configuration(_ plan: OCIBundlePlan) throws -> JSONValue {
+    plan.makeConfigJSON(try plan.makeContainerProcess(), root: "r", cgroup: "g")
   }
 
   @Test func `an unsupported or invalid securityContext field is reported by path`() {
@@ -88,7 +88,7 @@ import Testing
       ("bob", nil, true), ("big", nil, true), ("4294967295", nil, true),
     ]
     for (name, expected, isRefused) in table {
-      let user = try? accounts.user(for: nonRoot, imageUser: name)
+      let user = try? accounts.resolveUser(for: nonRoot, imageUser: name)
       let ids: [UInt32]? = user.map { [$0.id, $0.group] + $0.groups }
       #expect(ids == expected, "\(name)")
       #expect((nonRoot.nonRootViolation(imageUser: name) != nil) == isRefused, "\(name)")
@@ -118,20 +118,20 @@ import Testing
     let appArmorContext: JSONValue = [
       "appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]
     ]
-    let process = try plan(appArmorContext, on: hostWithModules).process()
-    #expect(process.json(["sh"], isTerminal: false)["apparmorProfile"] == "p")
-    #expect(try ContainerProcess(decoding: process.encoded) == process)
-    #expect(throws: HostFailure.self) { try plan(appArmorContext).process() }
+    let process = try plan(appArmorContext, on: hostWithModules).makeContainerProcess()
+    #expect(process.ociProcessJSON(["sh"], isTerminal: false)["apparmorProfile"] == "p")
+    #expect(try ContainerProcessSettings(decoding: process.encoded) == process)
+    #expect(throws: HostFailure.self) { try plan(appArmorContext).makeContainerProcess() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]
-    #expect(throws: HostFailure.self) { try plan(levelled, on: hostWithModules).process() }
-    #expect(try plan(levelled).process().allowsDirectEntry)
+    #expect(throws: HostFailure.self) { try plan(levelled, on: hostWithModules).makeContainerProcess() }
+    #expect(try plan(levelled).makeContainerProcess().allowsDirectEntry)
   }
 
   @Test func `a privileged container does not run without its named AppArmor profile`() throws {
     let context: JSONValue = [
       "privileged": true, "appArmorProfile": ["type": "Localhost", "localhostProfile": "mine"],
     ]
-    #expect(throws: HostFailure.self) { try plan(context).process() }
+    #expect(throws: HostFailure.self) { try plan(context).makeContainerProcess() }
   }
 
   @Test func `parent mounts come first, and volumes replace the default mounts`() throws {
@@ -161,7 +161,7 @@ import Testing
     func corrupted(_ text: String) -> Bytes {
       let characters = Array(":,\n-09/ \0".utf8) + [0xff]
       return Bytes(
-        text.utf8.map { random.below(150) == 0 ? characters[random.below(characters.count)] : $0 })
+        text.utf8.map { random.randomBelow(150) == 0 ? characters[random.randomBelow(characters.count)] : $0 })
     }
     var parsedCount = 0
     for _ in 0..<1000 {
@@ -174,10 +174,10 @@ import Testing
       plan.accounts = accounts
       plan.seccomp = try? SeccompProfile(corrupted(profile), path: "p")
       _ = try configuration(plan)
-      _ = try? ContainerProcess(decoding: corrupted(plan.process().encoded.text))
+      _ = try? ContainerProcessSettings(decoding: corrupted(plan.makeContainerProcess().encoded.text))
       let read = try security(
         containerContext, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
-      #expect(try ContainerSecurity(StateFileReader(holding: read.json)) == read)
+      #expect(try ContainerSecurityContext(StateFileReader(holding: read.json)) == read)
       parsedCount += 1
     }
     #expect(parsedCount > 100)

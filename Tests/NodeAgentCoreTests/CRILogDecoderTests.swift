@@ -148,14 +148,14 @@ import Testing
 
   @Test func `a running container has the logs of its current and previous attempts`() throws {
     let logInfo = logInfo([Self.running])
-    #expect(try logInfo.attempt("a", previous: false, of: "p") == 3)
-    #expect(try logInfo.attempt("a", previous: true, of: "p") == 2)
+    #expect(try logInfo.resolveAttempt("a", previous: false, of: "p") == 3)
+    #expect(try logInfo.resolveAttempt("a", previous: true, of: "p") == 2)
     #expect(logInfo.isRunning("a", attempt: 3) && !logInfo.isRunning("a", attempt: 2))
   }
 
   @Test func `a terminated container has the log of its last attempt`() throws {
     let logInfo = logInfo([ObservedContainerState(name: "a", state: .exited(Self.exit(1)))])
-    #expect(try logInfo.attempt("a", previous: false, of: "p") == 1)
+    #expect(try logInfo.resolveAttempt("a", previous: false, of: "p") == 1)
     #expect(!logInfo.isRunning("a", attempt: 1))
   }
 
@@ -166,7 +166,7 @@ import Testing
     ])
     let logInfo = PodLogInfo(
       uid: "u", containers: ["a"], observedState: record, restarting: ["a"])
-    #expect(try logInfo.attempt("a", previous: true, of: "p") == 1)
+    #expect(try logInfo.resolveAttempt("a", previous: true, of: "p") == 1)
   }
 
   /// The messages of the kubelet's validateContainerLogStatus.
@@ -175,13 +175,13 @@ import Testing
     #expect(
       throws: PodLogInfo.LookupError.badRequest(
         "container \"b\" in pod \"p\" is waiting to start: ContainerCreating")
-    ) { try logInfo.attempt("b", previous: false, of: "p") }
+    ) { try logInfo.resolveAttempt("b", previous: false, of: "p") }
     #expect(
       throws: PodLogInfo.LookupError.badRequest(
         "previous terminated container \"b\" in pod \"p\" not found")
-    ) { try logInfo.attempt("b", previous: true, of: "p") }
+    ) { try logInfo.resolveAttempt("b", previous: true, of: "p") }
     #expect(
       throws: PodLogInfo.LookupError.notFound("container \"c\" not found in pod \"p\"")
-    ) { try logInfo.attempt("c", previous: false, of: "p") }
+    ) { try logInfo.resolveAttempt("c", previous: false, of: "p") }
   }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `Signals for changed files` {
-  private func signals(_ annotation: String) -> [ChangeSignal] {
+  private func signals(_ annotation: String) -> [VolumeChangeSignal] {
     let containers: JSONValue = [
       ["name": "web", "volumeMounts": [["name": "map"], ["name": "data"]]],
       ["name": "part", "volumeMounts": [["name": "map", "subPath": "a"]]],
@@ -16,7 +16,7 @@ import Testing
       "metadata": ["annotations": ["keelson.dev/signal-on-change": .string(annotation)]],
       "spec": ["containers": containers, "initContainers": sidecars],
     ]
-    return ChangeSignal.all(of: CoreV1.Pod(value: pod), configurationVolumes: ["map", "key"])
+    return VolumeChangeSignal.parseSignals(of: CoreV1.Pod(value: pod), configurationVolumes: ["map", "key"])
   }
 
   @Test(
@@ -34,7 +34,7 @@ import Testing
     var random = PRNG(seed: 1)
     let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
     for _ in 0..<500 {
-      let text = (0..<random.below(9)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(9)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
       #expect(
         signals(text).allSatisfy { $0.volumes.isEmpty != ["web", "logs"].contains($0.container) })
     }

@@ -16,7 +16,7 @@ import Testing
     reading.sources = [ObjectKey(.secret, namespace: "default", name: "s"): data]
   }
 
-  private func setup(_ container: String) throws -> PodSetup {
+  private func setup(_ container: String) throws -> ContainerPodSetup {
     let text = """
       {"metadata":{"name":"web"},
        "spec":{"containers":[{"name":"main","image":"web:1","command":["x"],\(container)}]}}
@@ -24,9 +24,9 @@ import Testing
     return try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).setup)
   }
 
-  private func traits(_ container: String) throws -> ContainerTraits {
+  private func traits(_ container: String) throws -> ContainerLifecycleSettings {
     let value = try JSONValue(parsing: Bytes("{\(container)}"))
-    return try ContainerTraits(PodReader(value, path: "container"), for: reading)
+    return try ContainerLifecycleSettings(PodReader(value, path: "container"), for: reading)
   }
 
   @Test func `variables are expanded in a probe's command, but not in a hook's command`() throws {
@@ -49,7 +49,7 @@ import Testing
     let setup = try setup(#""env":[]"#)
     var image = LocalImage(id: "sha256:1")
     image.environment = ["HOSTNAME=0.0.0.0"]
-    let spec = try setup.templates[0].spec(image: image, in: setup, decodingContext: reading)
+    let spec = try setup.templates[0].makeContainerSpec(image: image, in: setup, decodingContext: reading)
     #expect(spec.environment.filter { $0.name == "HOSTNAME" }.map(\.value) == ["0.0.0.0"])
   }
 
@@ -60,7 +60,7 @@ import Testing
     let setup = try setup(
       #""env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"\#(key)"}}}]"#)
     let error = #expect(throws: PodError.self) {
-      try setup.templates[0].spec(
+      try setup.templates[0].makeContainerSpec(
         image: LocalImage(id: "sha256:1"), in: setup, decodingContext: reading)
     }
     #expect(error?.message.hasPrefix("key \(key) in Secret default/s is binary data") == true)

@@ -13,7 +13,7 @@ import Testing
   }
 
   private func health(
-    _ traits: ContainerTraits = ContainerTraits(), previous: ContainerExit? = nil,
+    _ traits: ContainerLifecycleSettings = ContainerLifecycleSettings(), previous: ContainerExit? = nil,
     ran: Duration = .zero
   ) -> ContainerHealth {
     let running = RunningProcess(
@@ -113,7 +113,7 @@ import Testing
 
   /// core/v1 Probe: `successThreshold` and `failureThreshold` count consecutive results.
   @Test func `readiness is lost after three failures and restored after two successes`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.readiness = probe(5, success: 2)
     var health = health(traits)
     _ = run(&health, seconds: 0..<4) { _ in true }
@@ -136,12 +136,12 @@ import Testing
 
   /// The previous agent's success count is lost.
   @Test func `one successful probe makes an adopted container ready`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.readiness = probe(10, success: 2)
     traits.postStart = .exec(["true"])
     traits.startup = probe(10)
     var health = health(traits, ran: .seconds(600))
-    health.adopt(now: time(0))
+    health.adoptFromPreviousAgent(now: time(0))
     _ = run(&health, seconds: 0..<1) { _ in false }
     #expect(!health.isReady && health.isStarted)
     #expect(run(&health, seconds: 1..<3) { _ in true } == [1])
@@ -149,14 +149,14 @@ import Testing
   }
 
   @Test func `an adopted container stays ready until its probe reaches the failure threshold`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.readiness = probe(5)
     traits.startup = probe(10, failure: 1, delay: 700)
     var health = health(traits, ran: .seconds(600))
-    health.adopt(now: time(0))
+    health.adoptFromPreviousAgent(now: time(0))
     inspect(&health, until: 0) { _ in .waiting }
     #expect(!health.isReady)
-    health.restore(isStarted: true, isReady: true)
+    health.restoreProbeResults(isStarted: true, isReady: true)
     #expect(health.isReady)
     #expect(run(&health, seconds: 0..<9) { _ in false } == [0, 5])
     #expect(health.isReady)
@@ -166,17 +166,17 @@ import Testing
 
   /// A container that has just started counts as new, so an earlier status does not apply to it.
   @Test func `a container that has just started does not restore earlier probe results`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.readiness = probe(5)
     var health = health(traits, ran: .milliseconds(500))
-    health.adopt(now: time(0))
-    health.restore(isStarted: true, isReady: true)
+    health.adoptFromPreviousAgent(now: time(0))
+    health.restoreProbeResults(isStarted: true, isReady: true)
     inspect(&health, until: 1000) { _ in .waiting }
     #expect(!health.isReady)
   }
 
   @Test func `the readiness probe runs every second until its first success`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.readiness = probe(10, delay: 2)
     var health = health(traits)
     #expect(run(&health, seconds: 0..<40, .readiness) { $0 >= 5 } == [2, 3, 4, 5, 15, 25, 35])
@@ -184,7 +184,7 @@ import Testing
   }
 
   @Test func `the liveness probe starts after one period and fails at its failure threshold`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.liveness = probe(10)
     var health = health(traits)
     #expect(run(&health, seconds: 0..<29, .liveness) { _ in false } == [10, 20])
@@ -194,7 +194,7 @@ import Testing
   }
 
   @Test func `no other probe runs until the startup probe has succeeded`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.startup = probe(2, failure: 30)
     traits.liveness = probe(1, failure: 1)
     var health = health(traits)
@@ -207,7 +207,7 @@ import Testing
   }
 
   @Test func `a startup probe allows failureThreshold full periods for the start`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.startup = probe(5, failure: 2)
     var health = health(traits)
     _ = run(&health, seconds: 0..<10, .startup) { _ in false }
@@ -217,7 +217,7 @@ import Testing
   }
 
   @Test func `a failed postStart hook stops the container, and a running one delays readiness`() {
-    var traits = ContainerTraits()
+    var traits = ContainerLifecycleSettings()
     traits.postStart = .exec(["true"])
     var health = health(traits)
     var probeTimes = 0

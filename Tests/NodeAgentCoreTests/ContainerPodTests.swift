@@ -122,7 +122,7 @@ import Testing
     var image = LocalImage(id: "sha256:1")
     (image.entrypoint, image.command, image.workingDirectory) = (["entry"], ["$(A)"], "/app")
     image.environment = ["PATH=/bin", "A=image", "B=a=b"]
-    let spec = try setup.templates[0].spec(
+    let spec = try setup.templates[0].makeContainerSpec(
       image: image, in: setup, decodingContext: decodingContext)
     #expect(spec.arguments == arguments && spec.workingDirectory == "/app")
     #expect(

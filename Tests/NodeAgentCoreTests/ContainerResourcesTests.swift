@@ -13,7 +13,7 @@ import Testing
     CgroupValues(try ContainerResources(PodReader(container(requests, limits), path: "c")))
   }
 
-  private func text(_ settings: [CgroupValues.Setting]) -> String {
+  private func text(_ settings: [CgroupValues.FileSetting]) -> String {
     settings.map { "\($0.file)=\($0.text)" }.joined(separator: " ")
   }
 
@@ -78,10 +78,10 @@ import Testing
       ),
     ]
     for (values, v1, v2) in table {
-      #expect(values.settings(.v1, hasSwapAccounting: false).map(\.text) == v1)
-      #expect(values.settings(.v2, hasSwapAccounting: false).map(\.text) == v2)
+      #expect(values.orderedSettings(.v1, hasSwapAccounting: false).map(\.text) == v1)
+      #expect(values.orderedSettings(.v2, hasSwapAccounting: false).map(\.text) == v2)
     }
-    let all = text(table[2].0.settings(.v2, hasSwapAccounting: true))
+    let all = text(table[2].0.orderedSettings(.v2, hasSwapAccounting: true))
     #expect(all == "memory.max=4096 memory.swap.max=0 cpu.weight=39 cpu.max=200000")
     #expect(text(table[1].0.limitSettings(.v1)) == "cpu.cfs_quota_us=1000")
   }
@@ -89,7 +89,7 @@ import Testing
   @Test func `a resize never sets the memory-plus-swap limit below the memory limit`() throws {
     let desired = try values(nil, ["cpu": "1", "memory": "8192"])
     let firsts = [4096, 16384, nil].map {
-      desired.settings(.v1, hasSwapAccounting: true, oldMemoryBytes: $0)[0].file
+      desired.orderedSettings(.v1, hasSwapAccounting: true, oldMemoryBytes: $0)[0].file
     }
     #expect(
       firsts == ["memory.memsw.limit_in_bytes", "memory.limit_in_bytes", "memory.limit_in_bytes"])
@@ -97,13 +97,13 @@ import Testing
       ("200000 100000\n", "4096\n", "memory.max=8192 cpu.max=200000"),
       ("-1\n", "16384\n", "memory.max=16384"), ("1000\n", "max\n", "cpu.max=100000"),
     ] {
-      let wide = desired.widened(to: CgroupValues(quota: quota, memory: memory))
+      let wide = desired.withLimitsRaised(to: CgroupValues(quota: quota, memory: memory))
       #expect(text(wide.limitSettings(.v2)) == expected)
     }
   }
 
   @Test func `the OOM score follows the QoS class, within the host's limits`() {
-    var host = ContainerHost(architecture: "amd64", memoryBytes: 8000)
+    var host = ContainerHostProperties(architecture: "amd64", memoryBytes: 8000)
     #expect(
       [0, 2000, .max].map { host.oomScore(.burstable, requestedBytes: $0) } == [999, 750, 3])
     #expect(host.oomScore(.guaranteed, requestedBytes: 1) == -997)

@@ -14,9 +14,9 @@ import Testing
   ) throws -> DeviceAllocation {
     let request = DeviceRequest(
       container: container, counts: ["r/r": count], predecessors: predecessors)
-    let choice = try DeviceChoice(of: "r/r", for: request, among: devices, own: own, others: others)
+    let choice = try DeviceCandidates(of: "r/r", for: request, among: devices, own: own, others: others)
     return DeviceAllocation(
-      of: choice.ids(preferring: preferred), for: choice, by: plugin, response: PluginMessage(),
+      of: choice.chooseDeviceIDs(preferring: preferred), for: choice, by: plugin, response: PluginMessage(),
       boot: "")
   }
 
@@ -55,14 +55,14 @@ import Testing
       let text =
         "kind: v.com/gpu\ncontainerEdits: {env: [ALL=1]}\n"
         + "devices: [{name: 0, containerEdits: \(file.edits)}, {name: all}]"
-      specs.add(Bytes(text), file: "\(index).yaml", in: file.directory)
+      specs.addSpecFile(Bytes(text), file: "\(index).yaml", in: file.directory)
     }
     return specs
   }
 
   @Test func `a generated CDI file replaces a static one, and shared edits apply once`() throws {
     let specs = specs([("/etc/cdi", "{env: [A=static]}"), ("/var/run/cdi", "{env: [A=generated]}")])
-    let edits = try specs.edits(for: ["v.com/gpu=0", "v.com/gpu=all"])
+    let edits = try specs.containerEdits(for: ["v.com/gpu=0", "v.com/gpu=all"])
     #expect(edits.environment == ["ALL=1", "A=generated"])
   }
 
@@ -75,7 +75,7 @@ import Testing
     ]
     for (files, words) in rows {
       let failure = #expect(throws: HostFailure.self) {
-        try specs(files).edits(for: ["v.com/gpu=0"])
+        try specs(files).containerEdits(for: ["v.com/gpu=0"])
       }
       #expect(failure?.message.contains(words) == true, "\(words): \(failure?.message ?? "")")
     }
@@ -85,11 +85,11 @@ import Testing
     var (random, accepted) = (PRNG(seed: 1), 0)
     for _ in 0..<5000 {
       let pieces: [UInt8] = [0, 1, 2, 4, 8, 10, 18, 26, 34, 42, 0x80, 0xFF]
-      let bytes = Bytes((0..<random.below(14)).map { _ in pieces[random.below(pieces.count)] })
+      let bytes = Bytes((0..<random.randomBelow(14)).map { _ in pieces[random.randomBelow(pieces.count)] })
       guard let message = try? PluginMessage(decoding: bytes) else { continue }
       accepted += 1
       var plugin = plugin
-      _ = (try? plugin.update(message), try? VolumeStats(message), try? PluginInfo(message))
+      _ = (try? plugin.updateDevices(message), try? VolumeStats(message), try? PluginInfo(message))
       _ = try? CSIDriver(name: "d", socket: "", info: message, capabilities: message)
       guard let edits = try? ContainerEdits(message, onHost: { $0 }) else { continue }
       #expect((try? ContainerEdits(StateFileReader(edits.json))) == edits)

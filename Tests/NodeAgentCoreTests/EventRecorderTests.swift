@@ -10,7 +10,7 @@ private struct RecorderFixture {
   var now = Instant(nanoseconds: 0)
 
   mutating func record(_ reason: String, _ message: String = "m", pod: String = "web") {
-    let name = PodName(namespace: "shop", name: pod, uid: "uid-\(pod)")
+    let name = PodIdentity(namespace: "shop", name: pod, uid: "uid-\(pod)")
     let record = PodEventRecord(
       pod: name, fieldPath: "spec.containers{main}", isWarning: true, reason: reason,
       message: message)
@@ -35,7 +35,7 @@ private struct RecorderFixture {
 
   private mutating func step(_ event: EventRecorder.Event) {
     let wall = WallTime(milliseconds: now.nanoseconds / 1_000_000)
-    recorder.step([event], at: Moment(instant: now, wall: wall), into: &effects)
+    recorder.step([event], at: ClockReading(instant: now, wall: wall), into: &effects)
   }
 }
 
@@ -114,7 +114,7 @@ extension APICall {
 
   @Test func `a token request escapes the account name and reports why it failed`() {
     let request = PodTokenRequest(
-      pod: PodName(namespace: "shop", name: "web", uid: "u"), account: "a/b c", audience: "",
+      pod: PodIdentity(namespace: "shop", name: "web", uid: "u"), account: "a/b c", audience: "",
       expirationSeconds: 600)
     #expect(request.call.path == "/api/v1/namespaces/shop/serviceaccounts/a%2Fb%20c/token")
     let reasons: [(Int, Bytes, String)] = [
@@ -123,7 +123,7 @@ extension APICall {
       (201, #"{"status":{"token":"t"}}"#, "the API server returned status 201 without a token"),
     ]
     for (status, body, reason) in reasons {
-      #expect(request.outcome(status: status, body: body) == .failure(request.failure(reason)))
+      #expect(request.parseResponse(status: status, body: body) == .failure(request.makeFetchFailure(reason)))
     }
   }
 }

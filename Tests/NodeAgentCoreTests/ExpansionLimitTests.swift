@@ -21,7 +21,7 @@ import Testing
     let containers = list(others + 1) { #"{"name":"c\#($0)"\#($0 == 0 ? "," + fields : "")}"# }
     let text =
       #"{"metadata":{"name":"p"},"spec":{"containers":\#(containers),"volumes":[{"name":"v",\#(volume)}]}}"#
-    let key = try #require(PodSources.key(.configMap, "map", in: "default"))
+    let key = try #require(PodConfigSources.key(.configMap, "map", in: "default"))
     let sources = [key: ["key": Bytes(Self.large)]]
     var reading = PodDecodingContext()
     reading.runtime = .containers
@@ -30,8 +30,8 @@ import Testing
     var image = LocalImage(id: "")
     image.command = ["true"]
     do throws(PodError) {
-      _ = try setup.templates[0].spec(image: image, in: setup, decodingContext: reading)
-      _ = try setup.volumes.contents(
+      _ = try setup.templates[0].makeContainerSpec(image: image, in: setup, decodingContext: reading)
+      _ = try setup.volumes.desiredContents(
         sources: sources, tokens: [:], fields: setup.fieldResolver(for: reading))
       return ""
     } catch {

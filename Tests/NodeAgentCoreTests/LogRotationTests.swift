@@ -11,7 +11,7 @@ import Testing
     ] as [(String?, String)])
   func `a rotated file sorts after the previous one`(last: String?, expected: String) throws {
     let now = try #require(WallTime(rfc3339: "2024-01-02T03:04:05Z"))
-    #expect(LogRotation.suffix(at: now, after: last) == expected)
+    #expect(LogRotation.nextRotationSuffix(at: now, after: last) == expected)
   }
 
   @Test(arguments: ["../etc", "a b", "\\u0000"])

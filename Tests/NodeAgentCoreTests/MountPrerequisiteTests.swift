@@ -10,11 +10,11 @@ import Testing
     let spec: JSONValue = ["csi": ["driver": "disks.example", "volumeHandle": "h"]]
     let request = try MountRequest(
       PodReader(spec, path: "spec"), volume: "v", persistent: "pv", of: .empty,
-      name: PodName(namespace: "ns", name: "p", uid: "u"))
+      name: PodIdentity(namespace: "ns", name: "p", uid: "u"))
     var state = MountPrerequisite()
     let start = Instant(nanoseconds: 1)
     for (seconds, warnings, wake) in [(0, 0, 60), (59, 0, 60), (60, 1, 120), (61, 0, 120)] {
-      let moment = Moment(instant: start + .seconds(seconds), wall: WallTime(milliseconds: 0))
+      let moment = ClockReading(instant: start + .seconds(seconds), wall: WallTime(milliseconds: 0))
       var step = PrerequisiteContext(at: moment, backoff: RestartBackoff())
       state.awaitAttachment(of: request, &step)
       #expect(step.events.count { $0.message.contains(bytes: "disks.example") } == warnings)

@@ -27,8 +27,8 @@ struct NodeHarness {
     node = HollowNode(configuration)
   }
 
-  var moment: Moment {
-    Moment(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
+  var moment: ClockReading {
+    ClockReading(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
   }
 
   mutating func start() { send(.start) }
@@ -108,7 +108,7 @@ struct NodeHarness {
   }
 
   private mutating func perform(
-    _ body: (inout HollowNode, Moment, inout [HollowNode.Effect]) -> Void
+    _ body: (inout HollowNode, ClockReading, inout [HollowNode.Effect]) -> Void
   ) {
     var effects: [HollowNode.Effect] = []
     body(&node, moment, &effects)

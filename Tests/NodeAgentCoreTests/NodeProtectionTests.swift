@@ -10,13 +10,13 @@ import Testing
 
   // The example in Kubernetes' "Reserve Compute Resources for System Daemons".
   @Test func `reservations add up, and the eviction threshold lowers only allocatable`() {
-    var resources = NodeResources()
-    let amounts: [(NodeResources.Resource, String)] = [
+    var resources = NodeResourceSettings()
+    let amounts: [(NodeResourceSettings.Resource, String)] = [
       (.cpu, "1"), (.memory, "2Gi"), (.cpu, "500m"), (.memory, "1Gi"), (.pid, "1000"),
     ]
-    #expect(amounts.map { resources.reserve($0, $1) }.allSatisfy { $0 })
+    #expect(amounts.map { resources.addReservation($0, $1) }.allSatisfy { $0 })
     var eviction = EvictionSettings()
-    eviction.hard[.memory] = Threshold("512Mi")
+    eviction.hard[.memory] = EvictionThreshold("512Mi")
     let allocatable = resources.allocatable(on: host, eviction: eviction)
     #expect(allocatable.cpuMillicores == 14_500 && allocatable.memoryKibibytes == 57 << 19)
     #expect(
@@ -27,9 +27,9 @@ import Testing
   }
 
   @Test func `a memory reservation above the capacity does not limit running pods`() {
-    var resources = NodeResources()
+    var resources = NodeResourceSettings()
     #expect(
-      [resources.reserve(.memory, "8Ei"), resources.reserve(.memory, "8Ei")] == [true, true])
+      [resources.addReservation(.memory, "8Ei"), resources.addReservation(.memory, "8Ei")] == [true, true])
     let settings = resources.parentCgroupSettings(.v2, on: host, pidCapacity: nil)
     #expect(settings.map(\.file) == ["cpu.weight", "pids.max"])
     #expect(resources.allocatable(on: host, eviction: EvictionSettings()).memoryKibibytes == 0)
@@ -37,24 +37,24 @@ import Testing
 
   @Test func `crun is the default without runc, but never replaces a chosen default`() throws {
     var handlers = RuntimeHandlers.wellKnown
-    #expect(try handlers.resolved { _ in true }.program(of: "") == "runc")
-    let onlyCrun = handlers.resolved { $0 == "crun" }
+    #expect(try handlers.resolvingInstalledHandlers { _ in true }.program(of: "") == "runc")
+    let onlyCrun = handlers.resolvingInstalledHandlers { $0 == "crun" }
     #expect(try onlyCrun.program(of: "") == "crun")
     #expect(throws: PodError.self) { try onlyCrun.program(of: "runc") }
     handlers.defaultName = "nvidia"
-    #expect(try handlers.resolved { $0 == "crun" }.program(of: "") == "nvidia-container-runtime")
+    #expect(try handlers.resolvingInstalledHandlers { $0 == "crun" }.program(of: "") == "nvidia-container-runtime")
   }
 
   private func profile(
     _ context: JSONValue, pod: JSONValue = nil, annotation: JSONValue? = nil,
     on modules: SecurityModules
-  ) throws -> ContainerSecurity.Profile {
+  ) throws -> ContainerSecurityContext.Profile {
     let container = PodReader(["name": "c", "securityContext": context], path: "c")
     let spec: JSONValue = ["securityContext": pod]
-    let annotations = JSONValue.compactObject([
+    let annotations = JSONValue.objectOmittingNils([
       "container.apparmor.security.beta.kubernetes.io/c": annotation
     ])
-    var security = try ContainerSecurity(container, pod: PodReader(spec, path: "spec"))
+    var security = try ContainerSecurityContext(container, pod: PodReader(spec, path: "spec"))
     try security.resolveAppArmor(
       of: CoreV1.Container(container),
       in: CoreV1.Pod(value: ["metadata": ["annotations": annotations], "spec": spec]), on: modules)
@@ -63,7 +63,7 @@ import Testing
 
   @Test func `the default AppArmor profile applies unless the pod opts out`() throws {
     var modules = SecurityModules(hasAppArmor: true)
-    let standard = ContainerSecurity.Profile.localhost("keelson-default")
+    let standard = ContainerSecurityContext.Profile.localhost("keelson-default")
     let unconfined: JSONValue = ["appArmorProfile": ["type": "Unconfined"]]
     let requested: JSONValue = ["appArmorProfile": ["type": "RuntimeDefault"]]
     let builds: JSONValue = [

@@ -14,7 +14,7 @@ import Testing
     let node = #"{"status":{"allocatable":{"cpu":"2","memory":"1Gi","pods":"3"}}}"#
     let nodeInfo = try JSONValue(parsing: Bytes(node)).object.map(NodeSummary.init)
     var admission = PodAdmission(node: "n1", nodeInfo: nodeInfo)
-    for other in others { admission.add(try requirements(other)) }
+    for other in others { admission.addAdmittedPod(try requirements(other)) }
     return admission
   }
 
@@ -48,27 +48,27 @@ import Testing
     let admission = try admission([
       Self.requesting("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
     ])
-    let failure = admission.failure(of: try requirements(spec), nodeLabels: ["disk": "hdd"])
+    let failure = admission.admissionFailure(of: try requirements(spec), nodeLabels: ["disk": "hdd"])
     #expect(failure == PodFailure(reason: reason, message: message))
   }
 
   @Test func `a pod is rejected if the node has reached its pod limit`() throws {
-    let failure = try admission(["{}", "{}", "{}"]).failure(of: .none, nodeLabels: nil)
+    let failure = try admission(["{}", "{}", "{}"]).admissionFailure(of: .none, nodeLabels: nil)
     #expect(failure?.reason == "OutOfpods")
     #expect(
       failure?.message
         == "Node didn't have enough resource: pods, requested: 1, used: 3, capacity: 3")
-    #expect(try admission(["{}", "{}"]).failure(of: .none, nodeLabels: nil) == nil)
+    #expect(try admission(["{}", "{}"]).admissionFailure(of: .none, nodeLabels: nil) == nil)
   }
 
   /// The node does not check labels that it does not know or resources that it does not report.
   @Test func `a pod is not rejected for resources or labels that the node does not know`() throws {
     let admission = try admission()
     #expect(
-      admission.failure(
+      admission.admissionFailure(
         of: try requirements(Self.requesting("nvidia.com/gpu", "1")), nodeLabels: nil) == nil)
     let selecting = try requirements(#"{"nodeSelector":{"disk":"ssd"}}"#)
-    #expect(admission.failure(of: selecting, nodeLabels: nil) == nil)
-    #expect(admission.failure(of: selecting, nodeLabels: ["disk": "ssd"]) == nil)
+    #expect(admission.admissionFailure(of: selecting, nodeLabels: nil) == nil)
+    #expect(admission.admissionFailure(of: selecting, nodeLabels: ["disk": "ssd"]) == nil)
   }
 }

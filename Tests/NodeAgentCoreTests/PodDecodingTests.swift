@@ -57,7 +57,7 @@ import Testing
     var pod = Pod(
       name: "web", namespace: "shop", uid: "u1", containers: [main], restartPolicy: .onFailure,
       gracePeriodSeconds: 5)
-    pod.traits["main"] = ContainerTraits()
+    pod.traits["main"] = ContainerLifecycleSettings()
     pod.traits["main"]?.image = "busybox"
     pod.oomOverride = .guaranteed
     #expect(try decode(object) == pod)
@@ -122,12 +122,12 @@ import Testing
     var accepted = 0
     for _ in 0..<2000 {
       var mutated = bytes
-      for _ in 0...random.below(4) {
-        let index = random.below(mutated.count)
-        switch random.below(3) {
-        case 0: mutated[index] = UInt8(random.below(256))
+      for _ in 0...random.randomBelow(4) {
+        let index = random.randomBelow(mutated.count)
+        switch random.randomBelow(3) {
+        case 0: mutated[index] = UInt8(random.randomBelow(256))
         case 1: mutated.remove(at: index)
-        default: mutated.insert(mutated[random.below(mutated.count)], at: index)
+        default: mutated.insert(mutated[random.randomBelow(mutated.count)], at: index)
         }
       }
       do {
@@ -222,8 +222,8 @@ import Testing
       let bytes = Array(text.utf8)
       for _ in 0..<700 {
         var mutated = bytes
-        mutated[random.below(mutated.count)] = UInt8(random.below(256))
-        if random.chance(Ratio(1, in: 3)) { mutated.removeLast(random.below(mutated.count)) }
+        mutated[random.randomBelow(mutated.count)] = UInt8(random.randomBelow(256))
+        if random.randomBool(Probability(1, in: 3)) { mutated.removeLast(random.randomBelow(mutated.count)) }
         for decode in [Self.decodesDesiredState, Self.decodesObservedState, Self.decodesSpec]
         where !decode(Bytes(mutated)) {
           rejected += 1

@@ -9,14 +9,14 @@ import Testing
   /// Drives the planner, and records the order in which containers are started and stopped.
   private struct Simulation {
     let planner = PodPlanner()
-    var view: PodPlanner.View
+    var view: PodPlanner.PlanInput
     var now = Instant(nanoseconds: 1_000_000_000_000)
     private(set) var actions: [String] = []
     private(set) var wake: Instant?
     private var stopped: Set<String> = []
 
     init(_ pod: Pod) {
-      view = PodPlanner.View(intent: .run(pod))
+      view = PodPlanner.PlanInput(intent: .run(pod))
       view.sidecars = pod.sidecars
       runUntilIdle()
     }
@@ -106,7 +106,7 @@ import Testing
       restartPolicy: policy)
     pod.initContainers = initial.map(spec)
     for name in initial + ["main", "other"] {
-      var traits = ContainerTraits()
+      var traits = ContainerLifecycleSettings()
       traits.isSidecar = sidecars.contains(name)
       pod.traits[name] = traits
     }

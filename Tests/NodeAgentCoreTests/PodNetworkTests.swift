@@ -53,11 +53,11 @@ import Testing
   @Test func `an invalid hostIP never becomes part of an nftables rule`() throws {
     let attachment = PodAttachment(try spec(hostIP: "192.0.2.1 accept"), sandboxID: "1", chain: nil)
     #expect(throws: HostFailure.self) {
-      try PodLink(attachment).checkPorts(for: IPFamily.allCases)
+      try PodLink(attachment).checkHostPortAddresses(for: IPFamily.allCases)
     }
     let range = IPRange(NetworkSettings().serviceRange)
     #expect(
-      !PodLink(attachment).portRules(podAddress: range.first, serviceRange: range).contains("192"))
+      !PodLink(attachment).hostPortScript(podAddress: range.first, serviceRange: range).contains("192"))
   }
 
   // CNI specification 1.1, section 3, "Deriving request configuration from plugin configuration".
@@ -65,9 +65,9 @@ import Testing
     let written = PodAttachment(try spec(), sandboxID: "1", chain: try chain(Self.list))
     let read = try PodAttachment(decoding: written.encoded)
     #expect(read == written)
-    let previous = [nil, try NetworkResult(decoding: Bytes(Self.result))]
+    let previous = [nil, try PodNetworkResult(decoding: Bytes(Self.result))]
     let inputs = try zip(read.chain?.plugins ?? [], previous).map {
-      try JSONValue(parsing: $0.input(previous: $1))
+      try JSONValue(parsing: $0.podCommandInput(previous: $1))
     }
     let expected = """
       [{"type":"ptp","mtu":1400,"name":"pods","cniVersion":"1.0.0",
@@ -82,7 +82,7 @@ import Testing
   @Test func `plugins are given the highest version that the list offers`() throws {
     let versions = #""cniVersion":"0.3.1","cniVersions":["0.4.0","1.0.0","9.0.0"]"#
     let chain = try chain(Self.list.replacing(#""cniVersion":"1.0.0""#, with: versions))
-    #expect(try JSONValue(parsing: chain.plugins[0].input(previous: nil))["cniVersion"] == "1.0.0")
+    #expect(try JSONValue(parsing: chain.plugins[0].podCommandInput(previous: nil))["cniVersion"] == "1.0.0")
   }
 
   // CNI specification 1.1, section 2.
@@ -109,7 +109,7 @@ import Testing
       let failure = #expect(throws: HostFailure.self) { try chain(text) }
       #expect(failure?.message.contains(words) == true, "\(text)")
     }
-    #expect(CNIChain.chosenFile(among: ["2.conf", "0.conf.old", "1.conflist"]) == "1.conflist")
+    #expect(CNIChain.selectConfigurationFile(among: ["2.conf", "0.conf.old", "1.conflist"]) == "1.conflist")
   }
 
   @Test func `the pod's addresses are read from results of every version`() throws {
@@ -119,7 +119,7 @@ import Testing
       (#"{"ips":[{"address":"nonsense"}]}"#, []),
     ]
     for (text, addresses) in table {
-      #expect(try NetworkResult(decoding: Bytes(text)).addresses == addresses)
+      #expect(try PodNetworkResult(decoding: Bytes(text)).addresses == addresses)
     }
   }
 
@@ -128,11 +128,11 @@ import Testing
     let routing = NodeRouting(range: IPRange(NetworkSettings().podRange), nodeDirectory: "/n")
     let readers: [(Bytes, (Bytes) throws -> Void)] = [
       (Bytes(Self.list), { _ = try chain($0.text) }),
-      (Bytes(Self.result), { _ = try NetworkResult(decoding: $0).addresses }),
+      (Bytes(Self.result), { _ = try PodNetworkResult(decoding: $0).addresses }),
       (attachment.encoded, { _ = try PodAttachment(decoding: $0) }),
       (
         Bytes(#"{"cniVersion":"1.1.0","name":"n","podCIDRs":["10.7.0.0/24"],"mtu":1400}"#),
-        { _ = try CNIRequest(input: $0, environment: { _ in "ADD" }).settings() }
+        { _ = try CNIRequest(input: $0, environment: { _ in "ADD" }).parseNetworkSettings() }
       ),
       (routing.encoded, { _ = try NodeRouting(decoding: $0) }),
       ("255.255.255.250/29", { _ = IPRange($0.text)?.podAddresses(after: nil).first }),
@@ -143,8 +143,8 @@ import Testing
     for (complete, read) in readers {
       let readable = (0..<500).count { _ in
         var bytes = complete.array
-        let position = random.below(bytes.count)
-        bytes[position..<position + random.below(2)] = [alphabet[random.below(alphabet.count)]]
+        let position = random.randomBelow(bytes.count)
+        bytes[position..<position + random.randomBelow(2)] = [alphabet[random.randomBelow(alphabet.count)]]
         return (try? read(Bytes(bytes))) != nil
       }
       #expect(readable > 0, "all damage to \(complete) was refused at the door")

@@ -38,7 +38,7 @@ import Testing
   }
 
   private func desiredState(
-    attempt: Int = 1, streak: Int = 0, stop: DesiredContainerState.Stop? = nil,
+    attempt: Int = 1, streak: Int = 0, stop: DesiredContainerState.StopRequest? = nil,
     generation: Int64 = 1,
     isReleased: Bool = false
   ) -> DesiredPodState {
@@ -51,41 +51,41 @@ import Testing
       isReleased: isReleased)
   }
 
-  private func stop(_ milliseconds: Int64, _ generation: Int64) -> DesiredContainerState.Stop {
-    DesiredContainerState.Stop(graceMilliseconds: milliseconds, generation: generation)
+  private func stop(_ milliseconds: Int64, _ generation: Int64) -> DesiredContainerState.StopRequest {
+    DesiredContainerState.StopRequest(graceMilliseconds: milliseconds, generation: generation)
   }
 
   @Test func `a new pod gets its first desired state, then a supervisor`() {
-    let view = PodPlanner.View(intent: .run(pod()))
+    let view = PodPlanner.PlanInput(intent: .run(pod()))
     #expect(planner.plan(view, now: now) == [.saveDesiredState(desiredState()), .startSupervisor])
   }
 
   @Test func `a pod with a saved desired state and no supervisor only needs a supervisor`() {
-    let view = PodPlanner.View(intent: .run(pod()), desiredState: desiredState())
+    let view = PodPlanner.PlanInput(intent: .run(pod()), desiredState: desiredState())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
   @Test func `a pod that matches its desired state needs no action`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(), observedState: running(),
       isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
   @Test func `a running container that lost its supervisor gets a new one and is not restarted`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(), observedState: running())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
   @Test func `a start in progress is not requested twice`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(), isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
   @Test func `the first restart is immediate`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(), observedState: exited(),
       isSupervised: true,
       exitObservedTimes: ["main": now])
@@ -97,7 +97,7 @@ import Testing
 
   @Test(arguments: [(1, 10), (2, 20), (3, 40), (5, 160), (6, 300), (40, 300)])
   func `later restarts wait ten seconds, doubling to five minutes`(streak: Int, seconds: Int) {
-    var view = PodPlanner.View(
+    var view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(attempt: streak + 1, streak: streak),
       observedState: exited(attempt: streak + 1, code: 1), exitObservedTimes: ["main": now])
     let due = now + .seconds(seconds)
@@ -112,7 +112,7 @@ import Testing
   }
 
   @Test func `a run of ten minutes resets the restart backoff`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(attempt: 7, streak: 6),
       observedState: exited(attempt: 7, code: 1, ran: 600_000), isSupervised: true,
       exitObservedTimes: ["main": now])
@@ -128,7 +128,7 @@ import Testing
       finishedAt: WallTime(milliseconds: 9), ranMilliseconds: 4)
     let record = ObservedPodState(
       generation: 1, containers: [ObservedContainerState(name: "main", state: .exited(exit))])
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod(.onFailure)), desiredState: desiredState(attempt: 7, streak: 6),
       observedState: record,
       isSupervised: true, exitObservedTimes: ["main": now])
@@ -144,21 +144,21 @@ import Testing
   func `a permanently terminated container releases the supervisor`(
     policy: Pod.RestartPolicy, code: Int32
   ) {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod(policy)), desiredState: desiredState(), observedState: exited(code: code),
       isSupervised: true)
     #expect(
       planner.plan(view, now: now) == [
         .saveDesiredState(desiredState(generation: 2, isReleased: true))
       ])
-    let released = PodPlanner.View(
+    let released = PodPlanner.PlanInput(
       intent: .run(pod(policy)), desiredState: desiredState(generation: 2, isReleased: true),
       observedState: exited(code: code))
     #expect(planner.plan(released, now: now).isEmpty)
   }
 
   @Test func `the policy OnFailure restarts a failed container`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(pod(.onFailure)), desiredState: desiredState(), observedState: exited(code: 3),
       isSupervised: true,
       exitObservedTimes: ["main": now])
@@ -169,12 +169,12 @@ import Testing
   }
 
   @Test func `a pod that is being deleted is stopped with its grace period`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .stop(pod(grace: 7)), desiredState: desiredState(), observedState: running(),
       isSupervised: true)
     let stopping = desiredState(stop: stop(7000, 2), generation: 2)
     #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
-    let again = PodPlanner.View(
+    let again = PodPlanner.PlanInput(
       intent: .stop(pod(grace: 7)), desiredState: stopping, observedState: running(generation: 2),
       isSupervised: true)
     #expect(planner.plan(again, now: now).isEmpty)
@@ -183,7 +183,7 @@ import Testing
   @Test func `a shorter grace period overrides a stop, and a longer one does not extend it`() {
     let stopping = desiredState(stop: stop(7000, 2), generation: 2)
     func plan(grace: Int) -> [PodPlanner.Effect] {
-      let view = PodPlanner.View(
+      let view = PodPlanner.PlanInput(
         intent: .remove(graceSeconds: grace), desiredState: stopping,
         observedState: running(generation: 2),
         isSupervised: true)
@@ -196,7 +196,7 @@ import Testing
   @Test func `a deleted pod is removed only after its supervisor has exited`() {
     let stopped = desiredState(stop: stop(30_000, 2), generation: 2)
     let ended = exited(code: 143, generation: 2)
-    var view = PodPlanner.View(
+    var view = PodPlanner.PlanInput(
       intent: .remove(graceSeconds: 30), desiredState: stopped, observedState: ended,
       isSupervised: true)
     let released = desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true)
@@ -209,7 +209,7 @@ import Testing
 
   @Test func `a pod that is deleted during its start waits for the supervisor's result`() {
     let stopping = desiredState(stop: stop(30_000, 2), generation: 2)
-    var view = PodPlanner.View(
+    var view = PodPlanner.PlanInput(
       intent: .remove(graceSeconds: 30), desiredState: desiredState(), isSupervised: true)
     #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
     view.desiredState = stopping
@@ -229,7 +229,7 @@ import Testing
   }
 
   @Test func `a terminating pod stays on the node until its key is deleted`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .stop(pod()),
       desiredState: desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true),
       observedState: exited(code: 143, generation: 3))
@@ -241,12 +241,12 @@ import Testing
     changed.arguments = ["/bin/sleep", "61"]
     let desired = pod(containers: [changed])
     let stopping = desiredState(attempt: 4, streak: 3, stop: stop(30_000, 2), generation: 2)
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(desired), desiredState: desiredState(attempt: 4, streak: 3),
       observedState: running(attempt: 4),
       isSupervised: true)
     #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
-    let ended = PodPlanner.View(
+    let ended = PodPlanner.PlanInput(
       intent: .run(desired), desiredState: stopping, observedState: exited(attempt: 4, code: 143),
       isSupervised: true, exitObservedTimes: ["main": now])
     let next = DesiredPodState(
@@ -257,7 +257,7 @@ import Testing
   @Test func `a container that was removed from the pod is stopped, then dropped`() {
     let other = ContainerSpec(name: "other", arguments: ["/bin/true"])
     let desired = pod(containers: [other])
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .run(desired), desiredState: desiredState(), observedState: running(),
       isSupervised: true)
     let both = DesiredPodState(
@@ -267,7 +267,7 @@ import Testing
         DesiredContainerState(spec: other, attempt: 1),
       ])
     #expect(planner.plan(view, now: now) == [.saveDesiredState(both)])
-    let ended = PodPlanner.View(
+    let ended = PodPlanner.PlanInput(
       intent: .run(desired), desiredState: both, observedState: exited(generation: 2),
       isSupervised: true)
     let rest = DesiredPodState(
@@ -276,7 +276,7 @@ import Testing
   }
 
   @Test func `an invalid spec stops the running containers`() {
-    let view = PodPlanner.View(
+    let view = PodPlanner.PlanInput(
       intent: .invalid(.missing(field: "spec.containers"), isDeleted: false),
       desiredState: desiredState(),
       observedState: running(),
@@ -286,7 +286,7 @@ import Testing
         .saveDesiredState(desiredState(stop: stop(30_000, 2), generation: 2))
       ])
     #expect(planner.plan(.init(intent: .invalid(.notJSON(""), isDeleted: false)), now: now).isEmpty)
-    let waiting = PodPlanner.View(
+    let waiting = PodPlanner.PlanInput(
       intent: .invalid(.unavailable("a secret"), isDeleted: false), desiredState: desiredState(),
       observedState: running(),
       isSupervised: true)

@@ -44,11 +44,11 @@ import Testing
   }
 
   private func status(
-    _ intent: PodPlanner.Intent, _ desiredState: DesiredPodState?,
+    _ intent: PodPlanner.DesiredAction, _ desiredState: DesiredPodState?,
     _ observedState: ObservedPodState?,
     started: Set<String> = ["main"]
   ) -> PodStatus {
-    var view = PodPlanner.View(
+    var view = PodPlanner.PlanInput(
       intent: intent, desiredState: desiredState, observedState: observedState)
     view.health.started = started
     view.health.ready = started
@@ -123,7 +123,7 @@ import Testing
 
   @Test func `the status is encoded in the Kubernetes format`() throws {
     var pod = pod(.always)
-    pod.traits["main"] = ContainerTraits()
+    pod.traits["main"] = ContainerLifecycleSettings()
     pod.traits["main"]?.image = "registry.example/web:7"
     let observedState = ObservedPodState(
       generation: 1, firstStart: WallTime(milliseconds: 1000),

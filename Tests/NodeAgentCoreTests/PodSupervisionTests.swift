@@ -15,10 +15,10 @@ import Testing
   }
 
   private func step(
-    _ supervision: inout PodSupervision, _ event: PodSupervision.Event, at seconds: Int64 = 0
-  ) -> [PodSupervision.Effect] {
-    var effects: [PodSupervision.Effect] = []
-    supervision.step([event], at: Moment(instant: at(seconds), wall: wall), into: &effects)
+    _ supervision: inout PodSupervisorCore, _ event: PodSupervisorCore.Event, at seconds: Int64 = 0
+  ) -> [PodSupervisorCore.Effect] {
+    var effects: [PodSupervisorCore.Effect] = []
+    supervision.step([event], at: ClockReading(instant: at(seconds), wall: wall), into: &effects)
     return effects
   }
 
@@ -26,7 +26,7 @@ import Testing
     _ generation: Int64, attempt: Int = 1, stop grace: Int64? = nil, isReleased: Bool = false
   ) -> DesiredPodState {
     let stop = grace.map {
-      DesiredContainerState.Stop(graceMilliseconds: $0, generation: generation)
+      DesiredContainerState.StopRequest(graceMilliseconds: $0, generation: generation)
     }
     return DesiredPodState(
       generation: generation,
@@ -34,14 +34,14 @@ import Testing
       isReleased: isReleased)
   }
 
-  private func started() -> PodSupervision {
-    var supervision = PodSupervision()
+  private func started() -> PodSupervisorCore {
+    var supervision = PodSupervisorCore()
     _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     _ = step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
     return supervision
   }
 
-  private func lastExit(_ supervision: PodSupervision) throws -> ContainerExit {
+  private func lastExit(_ supervision: PodSupervisorCore) throws -> ContainerExit {
     let exit: ContainerExit? =
       switch supervision.observedState["main"]?.state {
       case .exited(let exit): exit
@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test func `a process stays paused until its identity is saved`() {
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(1))) == [.spawn(shell, attempt: 1)])
     #expect(
@@ -70,7 +70,7 @@ import Testing
         DesiredContainerState(spec: shell, attempt: 1),
         DesiredContainerState(spec: second, attempt: 1),
       ])
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     #expect(
       step(&supervision, .desiredStateChanged(both))
         == [.spawn(shell, attempt: 1), .spawn(second, attempt: 1)])
@@ -81,7 +81,7 @@ import Testing
 
   @Test func `containers that are spawned together are all saved before any is unpaused`() {
     let second = ContainerSpec(name: "second", arguments: ["/bin/true"])
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     _ = step(
       &supervision,
       .desiredStateChanged(
@@ -91,12 +91,12 @@ import Testing
             DesiredContainerState(spec: shell, attempt: 1),
             DesiredContainerState(spec: second, attempt: 1),
           ])))
-    var effects: [PodSupervision.Effect] = []
+    var effects: [PodSupervisorCore.Effect] = []
     supervision.step(
       [
         .spawned(name: "main", attempt: 1, identity(7)),
         .spawned(name: "second", attempt: 1, identity(8)),
-      ], at: Moment(instant: at(0), wall: wall), into: &effects)
+      ], at: ClockReading(instant: at(0), wall: wall), into: &effects)
     #expect(effects == [.save, .unpause(name: "main"), .unpause(name: "second")])
   }
 
@@ -110,7 +110,7 @@ import Testing
     var supervision = started()
     _ = step(&supervision, .exited(name: "main", .init(code: 3)))
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
-    var again = PodSupervision(observedState: supervision.observedState)
+    var again = PodSupervisorCore(observedState: supervision.observedState)
     #expect(step(&again, .desiredStateChanged(desiredState(2))).isEmpty)
     #expect(
       step(&again, .desiredStateChanged(desiredState(3, attempt: 2))) == [
@@ -167,7 +167,7 @@ import Testing
   }
 
   @Test func `a stop before the start prevents the start`() {
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1, stop: 1000))) == [.save])
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(2, stop: 1000, isReleased: true))) == [
@@ -184,7 +184,7 @@ import Testing
   }
 
   @Test func `a command that cannot be executed is recorded as a start error`() throws {
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
       step(&supervision, .startFailed(name: "main", attempt: 1, message: "no such file"))
@@ -194,7 +194,7 @@ import Testing
   }
 
   @Test func `an unobserved exit is cleaned up and recorded as unknown`() throws {
-    var supervision = PodSupervision(observedState: started().observedState)
+    var supervision = PodSupervisorCore(observedState: started().observedState)
     #expect(
       step(&supervision, .start(boot: "b")) == [.cleanUp(name: "main", identity(7)), .save])
     let exit = try lastExit(supervision)
@@ -203,9 +203,9 @@ import Testing
   }
 
   @Test func `a running container is adopted and unpaused, and can be stopped`() throws {
-    var supervision = PodSupervision(observedState: started().observedState)
-    var effects: [PodSupervision.Effect] = []
-    let minuteLater = Moment(instant: at(0), wall: WallTime(milliseconds: 61_000))
+    var supervision = PodSupervisorCore(observedState: started().observedState)
+    var effects: [PodSupervisorCore.Effect] = []
+    let minuteLater = ClockReading(instant: at(0), wall: WallTime(milliseconds: 61_000))
     supervision.step(
       [.start(boot: "b", found: ["main": .alive]), .desiredStateChanged(desiredState(1))],
       at: minuteLater,
@@ -221,7 +221,7 @@ import Testing
   }
 
   @Test func `an exit that another process recorded keeps its code and its message`() throws {
-    var supervision = PodSupervision(observedState: started().observedState)
+    var supervision = PodSupervisorCore(observedState: started().observedState)
     var status = ProcessExitStatus(code: 3)
     status.message = "no database"
     _ = step(&supervision, .start(boot: "b", found: ["main": .exited(status)]))
@@ -230,7 +230,7 @@ import Testing
   }
 
   @Test func `a container that was created but never recorded is cleaned up and recreated`() {
-    var supervision = PodSupervision(observedState: ObservedPodState(generation: 1))
+    var supervision = PodSupervisorCore(observedState: ObservedPodState(generation: 1))
     #expect(
       step(&supervision, .start(boot: "b", found: ["main": .needsCleanup]))
         == [.cleanUp(name: "main", nil)])
@@ -239,7 +239,7 @@ import Testing
   }
 
   @Test func `a stop cancels a spawn in progress, and its late events are ignored`() {
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(2, stop: 1000))) == [
@@ -251,7 +251,7 @@ import Testing
   }
 
   @Test func `a supervisor without containers waits, writes nothing, and exits when released`() {
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
     #expect(
       step(&supervision, .desiredStateChanged(DesiredPodState(generation: 1, containers: [])))
@@ -271,9 +271,9 @@ import Testing
 
   @Test func `a resize is retried until it is applied, and is recorded only then`() {
     let (large, small) = (sized(1, memoryBytes: 2000), sized(2, memoryBytes: 1000))
-    let resize = PodSupervision.Effect.resize(
+    let resize = PodSupervisorCore.Effect.resize(
       small.resources, containers: ["main": small.resources.total])
-    var supervision = PodSupervision()
+    var supervision = PodSupervisorCore()
     _ = step(&supervision, .desiredStateChanged(large))
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
@@ -294,15 +294,15 @@ import Testing
 
   @Test func `if supervisors crash after any effect, each attempt runs once and leaks nothing`() {
     var settings = HollowRuntime.Settings()
-    (settings.supervisorLosses, settings.unobservedExits) = (Ratio(1, in: 4), Ratio(1, in: 2))
+    (settings.supervisorLosses, settings.unobservedExits) = (Probability(1, in: 4), Probability(1, in: 2))
     var reasons: Set<ContainerExit.Reason> = []
     for seed: UInt64 in 0..<200 {
       var runtime = HollowRuntime(settings: settings, seed: seed)
       runtime.setRunToCompletion(of: ["main"], in: "u")
       var desiredState = sized(1, memoryBytes: 1000)
-      var changes: [HollowRuntime.Change] = []
+      var changes: [HollowRuntime.RuntimeChange] = []
       for tick: Int64 in 0..<1000 {
-        let moment = Moment(instant: Instant(nanoseconds: tick * 7_000_000), wall: wall)
+        let moment = ClockReading(instant: Instant(nanoseconds: tick * 7_000_000), wall: wall)
         runtime.advance(to: moment, into: &changes)
         if case .exited(let exit)? = runtime.observedState(of: "u")?["main"]?.state {
           reasons.insert(exit.reason)
@@ -310,8 +310,8 @@ import Testing
           desiredState.generation = Int64(exit.attempt + 1)
           desiredState.containers[0].attempt = exit.attempt + 1
         }
-        runtime.start("u", desiredState: desiredState, at: moment, into: &changes)
-        runtime.update("u", desiredState, at: moment, into: &changes)
+        runtime.startSupervisor("u", desiredState: desiredState, at: moment, into: &changes)
+        runtime.updateDesiredState("u", desiredState, at: moment, into: &changes)
       }
       #expect(runtime.startedAttempts(of: "main", in: "u") == [1, 2, 3], "seed \(seed)")
       #expect(runtime.containersNeedingCleanup(in: "u").isEmpty, "seed \(seed)")
@@ -320,7 +320,7 @@ import Testing
   }
 
   @Test func `a container from before a reboot is recorded as stopped by a node shutdown`() throws {
-    var supervision = PodSupervision(observedState: started().observedState)
+    var supervision = PodSupervisorCore(observedState: started().observedState)
     _ = step(&supervision, .start(boot: "another"))
     #expect(try lastExit(supervision).reason == .nodeShutdown)
   }

@@ -6,7 +6,7 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `The volumes of a pod` {
-  private let name = PodName(namespace: "ns", name: "p", uid: "u")
+  private let name = PodIdentity(namespace: "ns", name: "p", uid: "u")
   private let sources: [ObjectKey: [String: Bytes]] = [
     ObjectKey(.configMap, namespace: "ns", name: "map"): ["a": "1", "b": "2", "../out": "3"],
     ObjectKey(.secret, namespace: "ns", name: "db"): ["a": "secret"],
@@ -34,7 +34,7 @@ import Testing
   private func contents(_ pod: JSONValue, isRefresh: Bool = false) throws -> VolumeContents {
     let volumes = try PodVolumeSet(CoreV1.Pod(value: pod), name: name)
     let tokens = volumes.tokens.map { ($0, "\($0.account) \($0.expirationSeconds)") }
-    return try volumes.contents(
+    return try volumes.desiredContents(
       sources: sources.filter { volumes.sources.contains($0.key) },
       tokens: Dictionary(uniqueKeysWithValues: tokens),
       fields: PodFieldResolver(
@@ -43,16 +43,16 @@ import Testing
   }
 
   private func file(_ path: String, _ bytes: Bytes, _ mode: UInt32 = 0o644, owner: UInt32 = 0)
-    -> VolumeContents.Backing
+    -> VolumeContents.BackingStorage
   {
     .files([ExactString(path): .init(bytes, mode: mode, owner: owner)])
   }
 
-  private var supported: [(String, VolumeContents.Backing)] {
+  private var supported: [(String, VolumeContents.BackingStorage)] {
     func downward(_ item: String) -> String {
       text("'downwardAPI':{'items':[{'path':'f',\(item)}]}")
     }
-    func local(isReadOnly: Bool, groupChange: HostPath.GroupChange?) -> VolumeContents.Backing {
+    func local(isReadOnly: Bool, groupChange: HostPath.GroupChangePolicy?) -> VolumeContents.BackingStorage {
       var path = HostPath("/l", .directory, groupChange: groupChange)
       path.fileSystem = .init(type: "", options: [], isReadOnly: isReadOnly)
       return .host(path)
@@ -142,7 +142,7 @@ import Testing
       let container = PodReader(pod["spec"]?["containers"]?[0], path: "c")
       var environment = VariableExpansion([EnvironmentVariable("A", value)])
       return try PodVolumeSet(CoreV1.Pod(value: pod), name: name)
-        .mounts(of: container, environment: &environment).first
+        .volumeMounts(of: container, environment: &environment).first
     }
     #expect(try mount("./b..c/")?.subPath == "a/b..c")
     #expect(try mount("b")?.access == .readOnly)
@@ -150,7 +150,7 @@ import Testing
     for value in ["..", "b/../..", "../\u{301}"] {
       #expect(throws: PodError.self) { try mount(value) }
     }
-    #expect(["/a", "..data", "./..1/a", "."].compactMap(VolumePath.projected) == [])
+    #expect(["/a", "..data", "./..1/a", "."].compactMap(VolumePath.normalizedProjectedPath) == [])
   }
 
   @Test func `the first exceeded storage limit is named in the message`() throws {
@@ -164,7 +164,7 @@ import Testing
          {'name':'memory','emptyDir':{'medium':'Memory','sizeLimit':'1Ki'}}]}
       """
     let limits = try EphemeralStorageLimits(PodReader(json(spec), path: "spec"))
-    let cases: [([EphemeralStorageLimits.Consumer: Int64], String?)] = [
+    let cases: [([EphemeralStorageLimits.StorageConsumer: Int64], String?)] = [
       ([.volume("v"): 1024, .container("b"): 2048, .volume("memory"): .max], nil),
       ([.volume("v"): 1025], "Usage of EmptyDir volume \"v\" exceeds the limit \"1Ki\". "),
       ([.container("a"): 1025], "Container a exceeded its local ephemeral storage limit \"1Ki\". "),
@@ -173,7 +173,7 @@ import Testing
         "Pod ephemeral local storage usage exceeds the total limit of containers 3Ki. "
       ),
     ]
-    for (used, message) in cases { #expect(limits.violation { used[$0] ?? 0 } == message) }
+    for (used, message) in cases { #expect(limits.violationMessage { used[$0] ?? 0 } == message) }
     let unlimited = PodReader(try json("{'volumes':[{'name':'v','emptyDir':{}}]}"), path: "spec")
     #expect(try EphemeralStorageLimits(unlimited).isEmpty && !limits.isEmpty)
   }
@@ -185,7 +185,7 @@ import Testing
       PORT_53_UDP_ADDR=fd00::7 PORT_80_TCP=tcp://[fd00::7]:80 PORT_80_TCP_PROTO=tcp \
       PORT_80_TCP_PORT=80 PORT_80_TCP_ADDR=fd00::7
       """.split(separator: " ").map { "DB_1_\($0)" }
-    #expect(ServiceVariables.of(try json(text(token))).map { "\($0.name)=\($0.value)" } == expected)
+    #expect(ServiceEnvironmentVariables.makeVariables(try json(text(token))).map { "\($0.name)=\($0.value)" } == expected)
   }
 
   @Test func `invalid specs never cause a crash or a path outside the volumes`() throws {
@@ -194,7 +194,7 @@ import Testing
     ]
     var random = PRNG(seed: 12)
     func mutated(_ value: JSONValue) -> JSONValue {
-      if random.below(30) == 0 { return invalidValues[random.below(invalidValues.count)] }
+      if random.randomBelow(30) == 0 { return invalidValues[random.randomBelow(invalidValues.count)] }
       if let elements = value.array { return .array(elements.map(mutated)) }
       guard let members = value.object?.members else { return value }
       return .object(JSONObject(members.map { .init(name: $0.name, value: mutated($0.value)) }))
@@ -203,8 +203,8 @@ import Testing
     var paths: Set<String> = []
     for round in 0..<2000 {
       let pod = mutated(pods[round % pods.count])
-      _ = ServiceVariables.of(pod)
-      _ = try? EphemeralStorageLimits(PodReader(pod["spec"], path: "spec")).violation { _ in .max }
+      _ = ServiceEnvironmentVariables.makeVariables(pod)
+      _ = try? EphemeralStorageLimits(PodReader(pod["spec"], path: "spec")).violationMessage { _ in .max }
       for volume in (try? contents(pod))?.volumes ?? [] {
         paths.insert(volume.name)
         if case .files(let files) = volume.backing { paths.formUnion(files.keys.map(\.string)) }

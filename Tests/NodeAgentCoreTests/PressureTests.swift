@@ -9,10 +9,10 @@ import Testing
 @Suite struct `A node under pressure` {
   private var settings: EvictionSettings {
     var settings = EvictionSettings()
-    settings.hard[.memory] = Threshold("100")
-    settings.soft[.memory] = Threshold("200")
+    settings.hard[.memory] = EvictionThreshold("100")
+    settings.soft[.memory] = EvictionThreshold("200")
     settings.softPeriods[.memory] = .seconds(10)
-    settings.minimumReclaim[.memory] = Threshold("20")
+    settings.minimumReclaim[.memory] = EvictionThreshold("20")
     settings.podGraceSecondsMax = 20
     settings.transitionPeriod = .seconds(60)
     return settings
@@ -27,12 +27,12 @@ import Testing
       ("1Ki", 1024), ("7.5%", 750), ("5%:100", 100), ("5%:1Gi", 500), ("100%", 0), ("", nil),
       ("101%", nil), ("-1", nil), ("nan%", nil), ("5%:6%", nil), ("5%:", nil), ("much", nil),
     ]
-    for (text, amount) in rows { #expect(Threshold(text)?.amount(of: 10_000) == amount, "\(text)") }
+    for (text, amount) in rows { #expect(EvictionThreshold(text)?.absoluteAmount(of: 10_000) == amount, "\(text)") }
     var random = PRNG(seed: 1)
     let pieces = ["9", "99.999999999999999", "0", ".", "%", ":", "-", "e", "Ei", "inf", "0x"]
     for _ in 0..<2_000 {
-      let text = (0..<random.below(6)).map { _ in pieces[random.below(pieces.count)] }.joined()
-      #expect(Threshold(text)?.amount(of: .max) ?? 0 >= 0, "\(text)")
+      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      #expect(EvictionThreshold(text)?.absoluteAmount(of: .max) ?? 0 >= 0, "\(text)")
     }
   }
 
@@ -72,17 +72,17 @@ import Testing
     ]
     let pods = rows.map { row in
       let spec = spec(priority: row.priority, request: row.request)
-      return MetThreshold.Candidate(
+      return MetEvictionThreshold.EvictionCandidate(
         uid: row.uid, rank: EvictionRank(.init(value: spec)),
         requests: PodRequirements(.init(value: spec)).requests,
         usage: PodResourceUsage(total: row.use << 20, containers: ["main": row.use << 20]))
     }
-    func metThreshold(_ signal: PressureSignal) -> MetThreshold {
-      MetThreshold(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+    func metThreshold(_ signal: PressureSignal) -> MetEvictionThreshold {
+      MetEvictionThreshold(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
     }
     for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
       var evicted: [String] = []
-      while let next = metThreshold(signal).victim(among: pods.filter { !evicted.contains($0.uid) })
+      while let next = metThreshold(signal).selectPodToEvict(among: pods.filter { !evicted.contains($0.uid) })
       {
         evicted.append(next.uid)
       }
@@ -90,20 +90,20 @@ import Testing
     }
     let cause = "The node was low on resource: memory. Threshold quantity: 100Mi, available: 5Ki. "
     let use = "Container main was using 200Mi, request is 10Mi, has larger consumption of memory. "
-    #expect(metThreshold(.memory).failure(of: pods[0]).message == cause)
-    #expect(metThreshold(.memory).failure(of: pods[3]).message == cause + use)
+    #expect(metThreshold(.memory).evictionFailure(of: pods[0]).message == cause)
+    #expect(metThreshold(.memory).evictionFailure(of: pods[3]).message == cause + use)
   }
 
   @Test func `a node under pressure rejects new pods, with the kubelet's exceptions`() {
     let tolerant: JSONValue = ["tolerations": [["operator": "Exists"]]]
-    let rows: [(JSONValue, Set<Pressure>, String?)] = [
+    let rows: [(JSONValue, Set<PressureCondition>, String?)] = [
       (spec(), [], nil), (spec(), [.memory], "MemoryPressure"), (spec(request: 1), [.memory], nil),
       (tolerant, [.memory], nil), (tolerant, [.processes], "PIDPressure"),
       (spec(request: 1), [.disk, .memory], "MemoryPressure DiskPressure"),
       (spec(priority: 2_000_000_000), [.disk], nil),
     ]
     for (spec, pressures, named) in rows {
-      let rejection = EvictionRank(.init(value: spec)).rejection(
+      let rejection = EvictionRank(.init(value: spec)).admissionFailure(
         under: pressures, requirements: PodRequirements(.init(value: spec)))
       #expect(rejection?.message == named.map { "The node had condition: [\($0)]. " })
     }

@@ -4,17 +4,17 @@ import NodeAgentCore
 import Testing
 
 @Suite struct `The registration of a Node` {
-  private typealias State = RegistrationTracker.State
+  private typealias State = NodeRegistrationTracker.State
 
   /// Returns the state after a new session lists these keys.
   private func state(from previous: State, listing keys: String...) -> State {
-    var tracker = RegistrationTracker(node: "n1", state: previous, entropy: 1)
+    var tracker = NodeRegistrationTracker(node: "n1", state: previous, entropy: 1)
     let page = RangeResponse(
       header: ResponseHeader(revision: 5), kvs: keys.map { KeyValue(key: Bytes($0), value: "x") })
-    var effects: [RegistrationTracker.Effect] = []
+    var effects: [NodeRegistrationTracker.Effect] = []
     tracker.step(
       [.start, .store(.completed(StoreCallID(1), .range(page)))],
-      at: Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)), into: &effects)
+      at: ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)), into: &effects)
     return tracker.state
   }
 

@@ -12,97 +12,97 @@ import Testing
     KeyValue(key: key, createRevision: 1, modRevision: revision, version: 1, value: value)
   }
 
-  private func next(_ queue: inout ReportQueue) throws -> ReportQueue.Write {
-    let write = queue.next(now: now)
+  private func next(_ queue: inout StatusReportQueue) throws -> StatusReportQueue.Write {
+    let write = queue.startNextWrite(now: now)
     return try #require(write)
   }
 
   @Test func `a newer report replaces an older one, and an unchanged one is not written`() throws {
-    var queue = ReportQueue()
-    queue.set("1", at: key, by: now)
-    queue.set("2", at: key, by: now)
+    var queue = StatusReportQueue()
+    queue.setDesiredValue("1", at: key, by: now)
+    queue.setDesiredValue("2", at: key, by: now)
     let write = try next(&queue)
     #expect(write == .init(key: key, value: "2", modRevision: 0))
-    queue.writeSucceeded(write, revision: 7, now: now)
-    #expect(queue.next(now: now) == nil)
-    queue.set("2", at: key, by: now)
-    #expect(queue.next(now: now) == nil && queue.nextDue == nil)
+    queue.handleWriteSuccess(write, revision: 7, now: now)
+    #expect(queue.startNextWrite(now: now) == nil)
+    queue.setDesiredValue("2", at: key, by: now)
+    #expect(queue.startNextWrite(now: now) == nil && queue.nextDue == nil)
   }
 
   @Test func `a report that changes during its write is written again`() throws {
-    var queue = ReportQueue()
-    queue.set("1", at: key, by: now)
+    var queue = StatusReportQueue()
+    queue.setDesiredValue("1", at: key, by: now)
     let write = try next(&queue)
-    queue.set("2", at: key, by: now)
-    #expect(queue.next(now: now) == nil)
-    queue.writeSucceeded(write, revision: 7, now: now)
-    #expect(queue.next(now: now) == .init(key: key, value: "2", modRevision: 7))
+    queue.setDesiredValue("2", at: key, by: now)
+    #expect(queue.startNextWrite(now: now) == nil)
+    queue.handleWriteSuccess(write, revision: 7, now: now)
+    #expect(queue.startNextWrite(now: now) == .init(key: key, value: "2", modRevision: 7))
   }
 
   @Test func `a report waits until it is due, and a more urgent one moves it forward`() {
-    var queue = ReportQueue()
+    var queue = StatusReportQueue()
     let later = now + .seconds(1)
-    queue.set("begins", at: key, by: later)
-    #expect(queue.next(now: now) == nil && queue.nextDue == later)
-    queue.set("runs", at: key, by: now)
+    queue.setDesiredValue("begins", at: key, by: later)
+    #expect(queue.startNextWrite(now: now) == nil && queue.nextDue == later)
+    queue.setDesiredValue("runs", at: key, by: now)
     #expect(queue.nextDue == now)
-    #expect(queue.next(now: now)?.value == "runs")
+    #expect(queue.startNextWrite(now: now)?.value == "runs")
   }
 
   @Test func `after a list, stored reports are not rewritten and stale keys are deleted`() {
-    var queue = ReportQueue()
-    queue.set("1", at: key, by: now)
-    queue.set("n", at: "/nodes/n1/actual/node", by: now)
-    queue.resync(
+    var queue = StatusReportQueue()
+    queue.setDesiredValue("1", at: key, by: now)
+    queue.setDesiredValue("n", at: "/nodes/n1/actual/node", by: now)
+    queue.replaceStoredValues(
       [stored(key, "1", 4), stored("/nodes/n1/actual/pods/old", "x", 5)], now: now)
     #expect(
-      queue.next(now: now) == .init(key: "/nodes/n1/actual/node", value: "n", modRevision: 0))
+      queue.startNextWrite(now: now) == .init(key: "/nodes/n1/actual/node", value: "n", modRevision: 0))
     #expect(
-      queue.next(now: now)
+      queue.startNextWrite(now: now)
         == .init(key: "/nodes/n1/actual/pods/old", value: nil, modRevision: 5))
-    #expect(queue.next(now: now) == nil)
+    #expect(queue.startNextWrite(now: now) == nil)
   }
 
   /// Otherwise a write whose outcome is unknown could replace its successor.
   @Test func `after an unknown outcome, the next write compares the last known revision`() throws {
-    var queue = ReportQueue()
-    queue.resync([stored(key, "0", 4)], now: now)
-    queue.set("1", at: key, by: now)
+    var queue = StatusReportQueue()
+    queue.replaceStoredValues([stored(key, "0", 4)], now: now)
+    queue.setDesiredValue("1", at: key, by: now)
     let lost = try next(&queue)
-    queue.writeFailed(lost, retryAt: now)
-    queue.set("2", at: key, by: now)
+    queue.handleWriteFailure(lost, retryAt: now)
+    queue.setDesiredValue("2", at: key, by: now)
     let second = try next(&queue)
     #expect(second == .init(key: key, value: "2", modRevision: 4))
     // The lost write had been applied after all.
-    queue.writeConflicted(second, current: stored(key, "1", 9), now: now)
-    #expect(queue.next(now: now) == .init(key: key, value: "2", modRevision: 9))
+    queue.handleWriteConflict(second, current: stored(key, "1", 9), now: now)
+    #expect(queue.startNextWrite(now: now) == .init(key: key, value: "2", modRevision: 9))
   }
 
   /// Otherwise, if the pod is removed before the write is retried, the key that the lost write
   /// created would stay forever.
   @Test func `a key with an unknown write outcome is checked before it counts as deleted`() throws {
-    var queue = ReportQueue()
-    queue.resync([], now: now)
-    queue.set("1", at: key, by: now)
+    var queue = StatusReportQueue()
+    queue.replaceStoredValues([], now: now)
+    queue.setDesiredValue("1", at: key, by: now)
     let lost = try next(&queue)
-    queue.writeFailed(lost, retryAt: now)
-    queue.set(nil, at: key, by: now)
+    queue.handleWriteFailure(lost, retryAt: now)
+    queue.setDesiredValue(nil, at: key, by: now)
     let second = try next(&queue)
     #expect(second == .init(key: key, value: nil, modRevision: 0))
-    queue.writeConflicted(second, current: stored(key, "1", 9), now: now)
+    queue.handleWriteConflict(second, current: stored(key, "1", 9), now: now)
     let third = try next(&queue)
     #expect(third == .init(key: key, value: nil, modRevision: 9))
-    queue.writeSucceeded(third, revision: 10, now: now)
+    queue.handleWriteSuccess(third, revision: 10, now: now)
     #expect(queue.nextDue == nil)
   }
 
   @Test func `a list during a write does not overwrite the result of that write`() throws {
-    var queue = ReportQueue()
-    queue.set("1", at: key, by: now)
+    var queue = StatusReportQueue()
+    queue.setDesiredValue("1", at: key, by: now)
     let write = try next(&queue)
-    queue.resync([], now: now)
-    queue.writeSucceeded(write, revision: 7, now: now)
-    queue.set("2", at: key, by: now)
-    #expect(queue.next(now: now) == .init(key: key, value: "2", modRevision: 7))
+    queue.replaceStoredValues([], now: now)
+    queue.handleWriteSuccess(write, revision: 7, now: now)
+    queue.setDesiredValue("2", at: key, by: now)
+    #expect(queue.startNextWrite(now: now) == .init(key: key, value: "2", modRevision: 7))
   }
 }

@@ -10,7 +10,7 @@ extension SandboxSpec {
   init(members: String, name: String = "web") throws {
     try self.init(
       PodReader(JSONValue(parsing: Bytes("{\(members)}")), path: "spec"),
-      pod: PodName(namespace: "shop", name: name, uid: "u1"))
+      pod: PodIdentity(namespace: "shop", name: name, uid: "u1"))
   }
 }
 
@@ -76,7 +76,7 @@ extension SandboxSpec {
     for row in table {
       var settings = NetworkSettings()
       settings.clusterDNS = row.hasClusterDNS ? ["10.96.0.10"] : []
-      let resolver = try SandboxSpec(members: row.members).resolver(host: host, settings: settings)
+      let resolver = try SandboxSpec(members: row.members).resolverConfiguration(host: host, settings: settings)
       #expect(resolver.text == row.text, "\(row.members)")
     }
   }

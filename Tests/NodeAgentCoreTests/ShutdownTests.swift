@@ -6,7 +6,7 @@ import Testing
 
 /// The order and the messages follow Kubernetes' "Node Shutdowns".
 @Suite struct `Graceful node shutdown` {
-  private let shutdown = NodeShutdown(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
+  private let shutdown = NodeShutdownRequest(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
 
   private func shuttingDown() -> NodeHarness {
     var harness = NodeHarness()
@@ -59,7 +59,7 @@ import Testing
   func `preserved pods stop in the same order, and start again afterwards`(reboots: Bool) throws {
     var (harness, request) = (NodeHarness(), shutdown)
     request.preservesPods = true
-    #expect(try NodeShutdown(decoding: request.encoded) == request)
+    #expect(try NodeShutdownRequest(decoding: request.encoded) == request)
     harness.start()
     let policies = ["web": "Always", "job": "OnFailure", "once": "Never"]
     for uid in policies.keys.sorted() { harness.putPod(uid, policy: policies[uid] ?? "") }
@@ -92,13 +92,13 @@ import Testing
   @Test func `the shutdown files round-trip, and corrupt ones do not cause a crash`() throws {
     let desiredState = try #require(shuttingDown().node.desiredState("web"))
     #expect(try DesiredPodState(decoding: desiredState.encoded) == desiredState)
-    #expect(try NodeShutdown(decoding: shutdown.encoded) == shutdown)
+    #expect(try NodeShutdownRequest(decoding: shutdown.encoded) == shutdown)
     var random = PRNG(seed: 1)
     for _ in 0..<500 {
       var text = Array(shutdown.encoded.text)
-      let damage = ["-", "\"", "e9", "999999999999999999"][random.below(4)]
-      text.insert(contentsOf: damage, at: random.below(text.count))
-      guard let read = try? NodeShutdown(decoding: Bytes(String(text))) else { continue }
+      let damage = ["-", "\"", "e9", "999999999999999999"][random.randomBelow(4)]
+      text.insert(contentsOf: damage, at: random.randomBelow(text.count))
+      guard let read = try? NodeShutdownRequest(decoding: Bytes(String(text))) else { continue }
       #expect(read.timeMax > .zero && read.timeMax < .seconds(200_000))
     }
   }

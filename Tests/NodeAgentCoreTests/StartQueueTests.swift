@@ -31,7 +31,7 @@ import Testing
     for seed: UInt64 in 1...10 {
       var harness = harness(seed: seed)
       var peak = 0
-      for _ in 0..<StartQueue.slotTimeout.milliseconds - 1 {
+      for _ in 0..<PodStartQueue.slotTimeout.milliseconds - 1 {
         harness.advance(.milliseconds(1))
         peak = max(peak, harness.node.host.podResources.keys.count { harness.running($0) == 0 })
       }
@@ -48,18 +48,18 @@ import Testing
       ["u1": missingSecret, "u2": missingSecret, "u3": unsupported][$0] ?? ""
     })
     harness.deletePod("u4")
-    harness.advance(StartQueue.slotTimeout - .milliseconds(1))
+    harness.advance(PodStartQueue.slotTimeout - .milliseconds(1))
     #expect(uids.map(harness.running) == [0, 0, 0, 0, 1, 1])
     #expect(!harness.node.podUIDs.contains("u4"))
   }
 
   @Test func `pods wait for a slow start only until its slot times out`() {
     let start = Instant(nanoseconds: 0)
-    var queue = StartQueue(slotsMax: 1)
+    var queue = PodStartQueue(slotsMax: 1)
     for uid in ["b", "c", "a"] { queue.add(uid, now: start) }
-    #expect(queue.advance(now: start) == nil)
-    #expect(queue.nextDue == start + StartQueue.slotTimeout)
-    #expect(queue.advance(now: start + StartQueue.slotTimeout) == "c")
+    #expect(queue.startNextPod(now: start) == nil)
+    #expect(queue.nextDue == start + PodStartQueue.slotTimeout)
+    #expect(queue.startNextPod(now: start + PodStartQueue.slotTimeout) == "c")
     #expect(queue.isWaiting("a"))
   }
 }

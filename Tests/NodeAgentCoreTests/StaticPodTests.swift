@@ -16,7 +16,7 @@ import Testing
 
   private func read(_ text: String) throws(StaticPod.ManifestError) -> StaticPod {
     try StaticPod(manifest: Bytes(text), node: "n1") { bytes in
-      Hex.digits(bytes.array.reduce(0) { $0 &* 31 &+ UInt64($1) })
+      Hex.zeroPadded(bytes.array.reduce(0) { $0 &* 31 &+ UInt64($1) })
     }
   }
 
@@ -62,7 +62,7 @@ import Testing
     harness.send(.staticPods([web]))
     harness.advance(.seconds(2))
     harness.send(
-      .shutdown(NodeShutdown(id: "1", boot: "b", graceSeconds: 2, criticalGraceSeconds: 2)))
+      .shutdown(NodeShutdownRequest(id: "1", boot: "b", graceSeconds: 2, criticalGraceSeconds: 2)))
     harness.advance(.seconds(10))
     harness.send(.staticPods([web]))
     harness.advance(.seconds(2))

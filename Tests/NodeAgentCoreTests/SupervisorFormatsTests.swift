@@ -76,7 +76,7 @@ import Testing
     let stream = Bytes(frames.flatMap(\.bytes))
     for cut in 0...stream.count {
       var reader = SupervisorFrameReader()
-      let read = try reader.read(stream.prefix(cut)) + reader.read(stream.dropFirst(cut))
+      let read = try reader.readFrames(stream.prefix(cut)) + reader.readFrames(stream.dropFirst(cut))
       #expect(read == frames.map(\.frame))
     }
   }
@@ -88,14 +88,14 @@ import Testing
     ]
     for (bytes, failure) in cases {
       var reader = SupervisorFrameReader()
-      #expect(throws: failure) { try reader.read(Bytes(bytes)) }
+      #expect(throws: failure) { try reader.readFrames(Bytes(bytes)) }
     }
   }
 
   @Test func `corrupt input is decoded or rejected without a crash`() {
     func read(frames bytes: Bytes) throws {
       var reader = SupervisorFrameReader()
-      _ = try reader.read(bytes)
+      _ = try reader.readFrames(bytes)
     }
     let decoders: [(Bytes, (Bytes) throws -> Void)] = [
       (desiredState.encoded, { _ = try DesiredPodState(decoding: $0) }),
@@ -107,9 +107,9 @@ import Testing
     for (complete, decode) in decoders {
       let rejections = (0..<300).count { _ in
         var bytes = complete.array
-        let position = random.below(bytes.count)
-        let byte = random.below(2) == 0 ? UInt8(ascii: "9") : UInt8(random.below(256))
-        bytes[position...position] = ArraySlice(repeating: byte, count: 1 + 5 * random.below(4))
+        let position = random.randomBelow(bytes.count)
+        let byte = random.randomBelow(2) == 0 ? UInt8(ascii: "9") : UInt8(random.randomBelow(256))
+        bytes[position...position] = ArraySlice(repeating: byte, count: 1 + 5 * random.randomBelow(4))
         return (try? decode(Bytes(bytes))) == nil
       }
       #expect((1..<300).contains(rejections))
@@ -120,9 +120,9 @@ import Testing
     var backoff = SupervisorBackoff()
     var now = Instant(nanoseconds: 0)
     let waits = [1, 1, 1, 60, 1].map { secondsRun in
-      backoff.started(now: now)
+      backoff.recordStart(now: now)
       now = now + .seconds(secondsRun)
-      backoff.exited(.killed, now: now)
+      backoff.recordExit(.killed, now: now)
       return ((backoff.notBefore ?? now) - now).milliseconds
     }
     #expect(waits == [0, 1000, 2000, 0, 1000])

@@ -18,7 +18,7 @@ import Testing
   private func usage(_ samples: (Int64, [RunningContainer: Int])...) -> NodeUsage? {
     var meter = UsageMeter()
     for (second, containers) in samples {
-      let moment = Moment(
+      let moment = ClockReading(
         instant: Instant(nanoseconds: 0) + .seconds(second),
         wall: WallTime(milliseconds: second * 1000))
       meter.add(
@@ -57,7 +57,7 @@ import Testing
       "memory=1Gi, cpu=2": ["cpu": "2", "memory": "1Gi"],
       "cpu=-1,memory=much,=,": ["cpu": "0", "memory": "0"],
     ]
-    for (text, json) in cases { #expect(Usage(annotation: text).json == json, "\(text)") }
+    for (text, json) in cases { #expect(ResourceUsage(annotation: text).json == json, "\(text)") }
   }
 
   @Test func `usage round-trips through JSON, and corrupt input never causes a crash`() throws {
@@ -68,11 +68,11 @@ import Testing
     let fragments = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
     func damaged(_ text: String) -> String {
       var parts = text.map(String.init)
-      parts[random.below(parts.count)] = fragments[random.below(fragments.count)]
+      parts[random.randomBelow(parts.count)] = fragments[random.randomBelow(fragments.count)]
       return parts.joined()
     }
     for _ in 0..<2000 {
-      #expect(Usage(annotation: damaged("cpu=250m,memory=64Mi")).cpuNanocores >= 0)
+      #expect(ResourceUsage(annotation: damaged("cpu=250m,memory=64Mi")).cpuNanocores >= 0)
       let json = try? JSONValue(parsing: Bytes(damaged(usage.json.text())))
       guard let read = json.flatMap(NodeUsage.init) else { continue }
       #expect(read.pods.values.map(\.total).reduce(read.total, +).cpuNanocores >= 0)

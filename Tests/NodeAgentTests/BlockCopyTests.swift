@@ -7,9 +7,9 @@ import Testing
   private static let block = BlockSet.blockBytes
 
   private func randomRanges(_ random: inout PRNG, size: UInt64) -> [Range<UInt64>] {
-    (0..<random.below(12)).map { _ in
+    (0..<random.randomBelow(12)).map { _ in
       let start = random.next() % (size + Self.block)
-      return start..<start + random.next() % (Self.block << UInt64(random.below(8)))
+      return start..<start + random.next() % (Self.block << UInt64(random.randomBelow(8)))
     }
   }
 
@@ -23,7 +23,7 @@ import Testing
     let size = (1 + random.next() % 300) * Self.block - (seed % 2) * 512
     let ranges = randomRanges(&random, size: size)
     var written = BlockSet(sizeBytes: size)
-    for range in ranges { written.insert(range) }
+    for range in ranges { written.insertBlocks(range) }
     let all = stride(from: 0, to: size, by: Int(Self.block)).map { $0..<min($0 + Self.block, size) }
     #expect(
       blocks(in: written) == all.filter { ranges.contains(where: $0.overlaps) }.map(\.lowerBound))
@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test func `written blocks are parsed from kernel trace events, unless events were lost`() {
-    func bytes(_ line: Substring) -> Range<UInt64>? { BlockWriteTrace.bytes(ofEvent: line) }
+    func bytes(_ line: Substring) -> Range<UInt64>? { BlockWriteTrace.parseByteRange(ofEvent: line) }
     #expect(bytes("block_rq_complete: 7,0 WS () 2048 + 8 [0]") == 1_048_576..<1_052_672)
     #expect(bytes("block_rq_complete: 7,3 WSM () 2 + 2 be,0,3 [0]") == 1024..<2048)
     #expect(bytes("block_rq_complete: 7,0 FF () 18446744073709551615 + 0 [0]")?.isEmpty == true)

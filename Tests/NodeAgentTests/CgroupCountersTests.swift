@@ -17,10 +17,10 @@ import Testing
   private func read<Value>(
     _ reading: (Cgroup) -> Value, _ version: CgroupVersion, _ files: [String: String]
   ) throws -> Value {
-    let directory = "/tmp/keelson-counters-\(Machine.randomWord())"
+    let directory = "/tmp/keelson-counters-\(Machine.randomUInt64())"
     try Files.makeDirectories(directory)
     defer { try? Files.removeTree(directory) }
-    for (name, text) in files { try SmallFile.write(Bytes(text), at: "\(directory)/\(name)") }
+    for (name, text) in files { try SmallStateFile.write(Bytes(text), at: "\(directory)/\(name)") }
     let directories = ["cpu": directory, "cpuacct": directory, "memory": directory]
     return reading(
       Cgroup(version: version, directories: [directory], controllerDirectories: directories))

@@ -6,17 +6,17 @@ import Testing
 
 @Suite struct `Host user ID allocation` {
   @Test func `no two pods share a range, and each gets the same range after a reboot`() throws {
-    let directory = "/tmp/keelson-claims-\(Machine.randomWord())"
+    let directory = "/tmp/keelson-claims-\(Machine.randomUInt64())"
     defer { try? Files.removeTree(directory) }
     func reboot() throws {
       try Files.removeTree(directory + "/run")
       try Files.makeDirectories(directory + "/run")
     }
-    func claim(_ pod: Int) -> HostIDClaim {
-      HostIDClaim(
+    func claim(_ pod: Int) -> HostIDRangeAllocation {
+      HostIDRangeAllocation(
         recordPath: "\(directory)/\(pod)", claimsDirectory: directory + "/run", ranges: 1..<9)
     }
-    func ensureAll() throws -> [Range<UInt32>] { try (1...8).map { try claim($0).ensure() } }
+    func ensureAll() throws -> [Range<UInt32>] { try (1...8).map { try claim($0).ensureRange() } }
 
     try reboot()
     let ranges = try ensureAll()
@@ -28,11 +28,11 @@ import Testing
 
     // The pod that lost the race has recorded another pod's range, and must not free it.
     for _ in 0..<2 {
-      #expect(throws: HostFailure.self) { try claim(9).ensure() }
+      #expect(throws: HostFailure.self) { try claim(9).ensureRange() }
       try claim(9).release()
     }
     #expect(try ensureAll() == ranges)
     try claim(1).release()
-    #expect(try claim(9).ensure() == ranges[0])
+    #expect(try claim(9).ensureRange() == ranges[0])
   }
 }

@@ -9,7 +9,7 @@ import Testing
   private var path: String { directory + "/1.log" }
 
   init() throws {
-    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(directory)
   }
 
@@ -20,7 +20,7 @@ import Testing
   private func all(_ reader: LogFileReader) throws -> String {
     var text = ""
     while true {
-      let bytes = try reader.read()
+      let bytes = try reader.readNextChunk()
       if bytes.isEmpty { return text }
       text += bytes.text
     }

@@ -6,8 +6,8 @@ import Testing
 @testable import NodeAgent
 
 @Suite final class `Persistent writable layers` {
-  private let layers = PersistentLayers(
-    node: NodeDirectory("/tmp/keelson-layers-\(Machine.randomWord())"))
+  private let layers = PersistentWritableLayers(
+    node: NodeDirectory("/tmp/keelson-layers-\(Machine.randomUInt64())"))
 
   deinit { try? Mounts.removeTree(layers.node.path) }
 
@@ -25,11 +25,11 @@ import Testing
   private func claim(by pod: PodDirectory, replica: UInt32 = 0) throws -> String {
     var options = ContainerOptions()
     (options.layerName, options.replica) = ("shop_a", replica)
-    return try #require(try layers.claim(options, container: "web", of: pod))
+    return try #require(try layers.claimLayer(options, container: "web", of: pod))
   }
 
   private func sweep(times: Int) throws {
-    _ = try (0..<times).reduce([:]) { counts, _ in try layers.sweep(after: counts) }
+    _ = try (0..<times).reduce([:]) { counts, _ in try layers.removeUnreferencedLayers(after: counts) }
   }
 
   @Test func `a layer is reused by the same replica only after its pod has terminated`() throws {

@@ -5,8 +5,8 @@ import Testing
 @testable import NodeAgent
 
 @Suite final class `The copy of runc` {
-  private let installed = "/tmp/keelson-runc-\(Machine.randomWord())"
-  private let copy = RuncCopy()
+  private let installed = "/tmp/keelson-runc-\(Machine.randomUInt64())"
+  private let copy = InMemoryRuncBinary()
 
   deinit { try? Files.remove(installed) }
 
@@ -16,13 +16,13 @@ import Testing
   }
 
   private func exitOfRun() throws -> ProcessExit {
-    try Process.spawn(ProcessSpecification(copy.path(of: installed))).wait()
+    try Process.spawn(ProcessSpecification(copy.executablePath(of: installed))).wait()
   }
 
   @Test func `the copy is executed instead of the installed file, and cannot be modified`() throws {
     try install(Files.read("/bin/true"))
     copy.refresh { installed }
-    let path = try copy.path(of: installed)
+    let path = try copy.executablePath(of: installed)
     #expect(try Files.linkTarget(path).hasPrefix("/memfd:runc"))
     #expect(try exitOfRun() == .exited(code: 0))
     #expect(throws: Errno.notPermitted) { try Files.open(path, .write).write("x") }
@@ -32,15 +32,15 @@ import Testing
     try install(Files.read("/bin/true"))
     copy.refresh { installed }
     try install(Files.read("/bin/false"))
-    #expect(try copy.path(of: installed) == installed)
+    #expect(try copy.executablePath(of: installed) == installed)
     copy.refresh { installed }
-    #expect(try copy.path(of: installed) != installed)
+    #expect(try copy.executablePath(of: installed) != installed)
     #expect(try exitOfRun() == .exited(code: 1))
   }
 
   @Test func `a script is not copied`() throws {
     try install("#!/bin/sh\nexec \"$0.real\" \"$@\"\n")
     copy.refresh { installed }
-    #expect(try copy.path(of: installed) == installed)
+    #expect(try copy.executablePath(of: installed) == installed)
   }
 }

@@ -6,17 +6,17 @@ import Testing
 @testable import NodeAgent
 
 @Suite struct `Running a short program` {
-  private let large = Bytes([UInt8](repeating: 65, count: SubprocessRun.outputBytesMax + 5))
+  private let large = Bytes([UInt8](repeating: 65, count: SubprocessResult.outputBytesMax + 5))
 
-  private func run(_ script: String, timeout: Duration = .seconds(60)) throws -> SubprocessRun {
-    try SubprocessRun(
+  private func run(_ script: String, timeout: Duration = .seconds(60)) throws -> SubprocessResult {
+    try SubprocessResult(
       ProcessSpecification("/bin/sh", ["-c", script]), input: large, timeout: timeout)
   }
 
   @Test func `input and output larger than a pipe are transferred, up to the size limit`() throws {
     let run = try run("cat")
     #expect(run.hasSucceeded)
-    #expect(run.output.count == SubprocessRun.outputBytesMax)
+    #expect(run.output.count == SubprocessResult.outputBytesMax)
   }
 
   @Test func `a program that fails without reading its input reports its error`() throws {

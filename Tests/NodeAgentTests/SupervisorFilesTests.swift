@@ -17,7 +17,7 @@ import Testing
   }
 
   @Test func `a pod whose files were torn by a power failure is only torn down`() throws {
-    let directory = PodDirectory("/tmp/keelson-torn-\(Machine.randomWord())")
+    let directory = PodDirectory("/tmp/keelson-torn-\(Machine.randomUInt64())")
     try directory.create()
     defer { try? Files.removeTree(directory.path) }
     for torn in [Bytes(), Bytes([0, 0, 0])] {

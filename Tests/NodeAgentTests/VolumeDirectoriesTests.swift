@@ -7,7 +7,7 @@ import Testing
 
 /// These tests need no privileges: the volumes belong to the current user, and nothing is mounted.
 @Suite final class `Volumes on the host` {
-  private let path = "/tmp/keelson-volumes-\(Machine.processID)-\(Machine.randomWord())"
+  private let path = "/tmp/keelson-volumes-\(Machine.processID)-\(Machine.randomUInt64())"
   private let directory: ProjectedDirectory
 
   init() throws {
@@ -20,7 +20,7 @@ import Testing
   deinit { try? Mounts.removeTree(path) }
 
   private func project(_ files: [ExactString: Bytes], mode: UInt32 = 0o644) throws {
-    try directory.ensure(files.mapValues { .init($0, mode: mode) })
+    try directory.ensureFiles(files.mapValues { .init($0, mode: mode) })
   }
 
   private func statuses() throws -> Set<FileStatus> {
@@ -47,7 +47,7 @@ import Testing
   func `an interrupted update of projected files is repaired`(expected: Bytes) throws {
     try project(["a": "old"])
     try Files.makeDirectories(path + "/..2/a")
-    try Files.makeLink(path + "/..data_tmp", to: "..2")
+    try Files.makeSymbolicLink(path + "/..data_tmp", to: "..2")
     try Files.rename(path + "/a", to: path + "/stale")
     try project(["a": expected])
     #expect(try Files.read(path + "/a") == expected)
@@ -59,25 +59,25 @@ import Testing
   {
     try Files.makeDirectories(path + "/host/kept")
     try Files.makeDirectories(path + "/volumes/v")
-    try HostVolume(HostPath(path + "/host", .directory)).ensure(
+    try HostPathVolume(HostPath(path + "/host", .directory)).ensure(
       linkedAt: path + "/volumes/h", group: nil)
     var level = try Files.open(path + "/volumes/v", [.read, .directory])
     for _ in 0..<1100 {
       try Files.makeDirectory("deep", in: level)
       level = try Files.open("deep", in: level, [.read, .directory])
     }
-    for _ in 0..<2 { try VolumeDirectories(PodDirectory(path)).remove() }
+    for _ in 0..<2 { try VolumeDirectories(PodDirectory(path)).removeAll() }
     #expect(try Files.list(path) == ["host"] && Files.exists(path + "/host/kept"))
   }
 
   @Test func `OnRootMismatch checks only the root directory`() throws {
     let file = path + "/host/file"
     try Files.makeDirectories(path + "/host")
-    let modes = try [HostPath.GroupChange.onRootMismatch, .onRootMismatch, .always, nil].map {
+    let modes = try [HostPath.GroupChangePolicy.onRootMismatch, .onRootMismatch, .always, nil].map {
       policy in
       try Files.replace(file, with: "", mode: 0o600)
       try Files.removeTree(path + "/link")
-      try HostVolume(HostPath(path + "/host", .directory, groupChange: policy))
+      try HostPathVolume(HostPath(path + "/host", .directory, groupChange: policy))
         .ensure(linkedAt: path + "/link", group: directory.owners.group)
       return try Files.status(file).mode
     }
@@ -87,7 +87,7 @@ import Testing
   @Test func `a local volume has the same path for any form of the node directory's path`() throws {
     let data = path + "/n1/volumes/v/files/data"
     try Files.makeDirectories(data)
-    try Files.makeLink(path + "/link", to: "n1")
+    try Files.makeSymbolicLink(path + "/link", to: "n1")
     for spelling in ["/n1", "/n1/", "/n1/../n1", "/link"] {
       #expect(LocalVolume(atPath: data, of: NodeDirectory(path + spelling)) != nil, "\(spelling)")
     }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct `Always serialized fields` {
   private func completed(_ object: JSONValue, _ kind: Kind) -> JSONValue {
     var object = object.object ?? JSONObject()
-    AlwaysSerializedFields.kubernetes.complete(&object, of: kind)
+    AlwaysSerializedFields.kubernetes.addMissingFields(&object, of: kind)
     return .object(object)
   }
 

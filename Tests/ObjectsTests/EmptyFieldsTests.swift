@@ -9,7 +9,7 @@ import Testing
 @Suite struct `Empty fields` {
   private func dropped(_ text: String, _ kind: Kind) throws -> JSONValue {
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)
-    return .object(EmptyFields.removed(from: object, of: kind))
+    return .object(EmptyFieldRemover.removingEmptyFields(from: object, of: kind))
   }
 
   @Test(arguments: [

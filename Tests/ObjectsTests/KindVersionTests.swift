@@ -20,7 +20,7 @@ import Testing
       "firstTimestamp": "1", "lastTimestamp": "2", "count": 3, "type": "Normal",
       "eventTime": nil, "reportingComponent": "c", "reportingInstance": "i",
     ])
-    let shown = KindVersion.served(core, as: events)
+    let shown = KindVersionConverter.convertForServing(core, as: events)
     #expect(
       shown
         == object([
@@ -30,8 +30,8 @@ import Testing
           "deprecatedLastTimestamp": "2", "deprecatedCount": 3, "type": "Normal",
           "eventTime": nil, "reportingController": "c", "reportingInstance": "i",
         ]))
-    #expect(KindVersion.stored(shown, of: .event) == core)
-    #expect(KindVersion.served(core, as: .event) == core)
+    #expect(KindVersionConverter.convertForStorage(shown, of: .event) == core)
+    #expect(KindVersionConverter.convertForServing(core, as: .event) == core)
   }
 
   /// https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/
@@ -58,13 +58,13 @@ import Testing
         ],
       ],
     ])
-    let old = KindVersion.served(new, as: autoscalerV1)
+    let old = KindVersionConverter.convertForServing(new, as: autoscalerV1)
     #expect(old["spec"]?["targetCPUUtilizationPercentage"] == 50)
     #expect(old["spec"]?["metrics"] == nil)
     #expect(
       old["metadata"]?["annotations"]?["autoscaling.alpha.kubernetes.io/metrics"]
         == #"[{"type":"Pods","pods":{"metricName":"rate","targetAverageValue":"10"}}]"#)
-    #expect(KindVersion.stored(old, of: .horizontalPodAutoscaler) == new)
+    #expect(KindVersionConverter.convertForStorage(old, of: .horizontalPodAutoscaler) == new)
   }
 
   @Test(arguments: [
@@ -82,9 +82,9 @@ import Testing
         "conditions": [["type": "AbleToScale", "status": "True"]], "desiredReplicas": 2,
       ],
     ])
-    let old = KindVersion.served(new, as: autoscalerV1)
+    let old = KindVersionConverter.convertForServing(new, as: autoscalerV1)
     #expect(old["spec"] == [:])
-    #expect(KindVersion.stored(old, of: .horizontalPodAutoscaler) == new)
+    #expect(KindVersionConverter.convertForStorage(old, of: .horizontalPodAutoscaler) == new)
   }
 
   @Test func `invalid annotations are not converted to metrics`() {
@@ -97,7 +97,7 @@ import Testing
         ]
       ], "spec": ["maxReplicas": 1],
     ])
-    let new = KindVersion.stored(old, of: .horizontalPodAutoscaler)
+    let new = KindVersionConverter.convertForStorage(old, of: .horizontalPodAutoscaler)
     #expect(new["spec"] == ["maxReplicas": 1])
     #expect(new["metadata"]?["annotations"] == ["a": "b"])
   }

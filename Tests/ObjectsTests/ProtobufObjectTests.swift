@@ -132,9 +132,9 @@ import Testing
       let body = try Self.bytes("\(name).bin").array
       for _ in 0..<200 {
         var mutant = body
-        for _ in 0...random.below(4) {
-          let index = Int(random.below(UInt64(mutant.count)))
-          switch random.below(3) {
+        for _ in 0...random.randomBelow(4) {
+          let index = Int(random.randomBelow(UInt64(mutant.count)))
+          switch random.randomBelow(3) {
           case 0: mutant[index] = UInt8(truncatingIfNeeded: random.next())
           case 1: mutant.remove(at: index)
           default: mutant.insert(UInt8(truncatingIfNeeded: random.next()), at: index)
@@ -154,7 +154,7 @@ import Testing
     for _ in 0..<1_000_000 { spec.write(bytes: Bytes(), field: 2) }
     var pod = ByteBuffer()
     pod.write(bytes: spec.take(), field: 2)
-    let body = ProtobufObject.enveloped(pod.take(), apiVersion: "v1", kind: "Pod")
+    let body = ProtobufObject.wrapInEnvelope(pod.take(), apiVersion: "v1", kind: "Pod")
     #expect(throws: ProtobufObjectError.tooManyValues) { try ProtobufObject.decode(body) }
   }
 
@@ -185,7 +185,7 @@ import Testing
       outer.write(bytes: schema, field: number)
       schema = outer.take()
     }
-    let body = ProtobufObject.enveloped(
+    let body = ProtobufObject.wrapInEnvelope(
       schema, apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition")
     #expect(throws: ProtobufObjectError.tooDeep) { try ProtobufObject.decode(body) }
   }

@@ -69,14 +69,14 @@ import Testing
     var random = PRNG(seed: 7)
     let suffixes = ["n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9]
     for _ in 0..<2_000 {
-      let mantissa = Int128(random.below(1_000_000))
-      let fractionDigits = random.below(6)
+      let mantissa = Int128(random.randomBelow(1_000_000))
+      let fractionDigits = random.randomBelow(6)
       var digits = String(mantissa)
       while digits.count <= fractionDigits { digits = "0" + digits }
       if fractionDigits > 0 {
         digits.insert(".", at: digits.index(digits.endIndex, offsetBy: -fractionDigits))
       }
-      let name = suffixes.keys.sorted()[random.below(suffixes.count)]
+      let name = suffixes.keys.sorted()[random.randomBelow(suffixes.count)]
       let power = try #require(suffixes[name]) - fractionDigits
       // In units of 10^-15, in which all of these values are integers.
       var scaled = mantissa
@@ -96,7 +96,7 @@ import Testing
     let alphabet = Array("0123456789.+-eEinumkKMGTP ")
     var read = 0
     for _ in 0..<20_000 {
-      let text = String((0..<random.below(12)).map { _ in alphabet[random.below(alphabet.count)] })
+      let text = String((0..<random.randomBelow(12)).map { _ in alphabet[random.randomBelow(alphabet.count)] })
       guard let quantity = Quantity(text) else { continue }
       read += 1
       #expect(Quantity(quantity.description) == quantity, "\(text)")
@@ -114,13 +114,13 @@ import Testing
   func `a percentage is scaled and rounded up or down`(
     text: String, total: Int64, up: Int64, down: Int64
   ) {
-    #expect(IntOrString.string(text).scaled(of: total, rounding: .up) == up)
-    #expect(IntOrString.string(text).scaled(of: total, rounding: .down) == down)
+    #expect(IntOrString.string(text).resolvedValue(of: total, rounding: .up) == up)
+    #expect(IntOrString.string(text).resolvedValue(of: total, rounding: .down) == down)
   }
 
   @Test(arguments: ["", "%", "a%", "25", "2.5%", "9223372036854775807%", "http"])
   func `an invalid percentage is not scaled`(text: String) {
-    #expect(IntOrString.string(text).scaled(of: 3, rounding: .up) == nil)
+    #expect(IntOrString.string(text).resolvedValue(of: 3, rounding: .up) == nil)
   }
 
   @Test func `a value is parsed from JSON and encoded again`() {
@@ -130,6 +130,6 @@ import Testing
     #expect(IntOrString(json: true) == nil)
     #expect(IntOrString(json: nil) == nil)
     #expect(IntOrString.int(5).json == 5)
-    #expect(IntOrString.int(7).scaled(of: 3, rounding: .down) == 7)
+    #expect(IntOrString.int(7).resolvedValue(of: 3, rounding: .down) == 7)
   }
 }

@@ -36,7 +36,7 @@ import Testing
       let current = try #require(row["current"]?.object)
       let theirs = try StrategicMerge.apply(
         try #require(row["patch"]?.object), to: current, type: type)
-      let patch = ThreeWayMerge.patch(
+      let patch = ThreeWayMerge.makePatch(
         original: row["original"]?.object, modified: try #require(row["modified"]?.object),
         current: current, type: type)
       let ours = try StrategicMerge.apply(patch, to: current, type: type)

@@ -12,11 +12,11 @@ import Testing
     let variable = try #require(schema.type("core.v1.EnvVar"))
     let port = try #require(schema.type("core.v1.ServicePort"))
     for _ in 0..<2 {
-      #expect(SchemaCheck.firstUndecodable(in: shared, type: variable) == nil)
-      #expect(SchemaCheck.firstUndecodable(in: shared, type: port)?.path == "port")
-      #expect(SchemaCheck.problems(in: shared, type: variable, requiresFields: false).count == 1)
-      #expect(EmptyFields.removed(from: shared, type: "core.v1.ServicePort") == shared)
-      #expect(EmptyFields.removed(from: shared, type: "core.v1.EnvVar")["value"] == nil)
+      #expect(SchemaValidator.firstDecodingProblem(in: shared, type: variable) == nil)
+      #expect(SchemaValidator.firstDecodingProblem(in: shared, type: port)?.path == "port")
+      #expect(SchemaValidator.problems(in: shared, type: variable, requiresFields: false).count == 1)
+      #expect(EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.ServicePort") == shared)
+      #expect(EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.EnvVar")["value"] == nil)
     }
   }
 
@@ -172,7 +172,7 @@ import Testing
   ])
   func `invalid Base64 is reported at the same offset as in Go`(text: String, offset: Int?) throws {
     let type = try #require(schema.type("core.v1.Secret"))
-    let problems = SchemaCheck.problems(
+    let problems = SchemaValidator.problems(
       in: try #require(JSONValue.object(["data": ["a": .string(text)]])), type: type)
     #expect(
       problems.map(\.kubernetesText)
@@ -189,7 +189,7 @@ import Testing
   ])
   func `timestamps are validated as in Go`(text: String, message: String?) throws {
     let type = try #require(schema.type("meta.v1.ObjectMeta"))
-    let problems = SchemaCheck.problems(
+    let problems = SchemaValidator.problems(
       in: try #require(JSONValue.object(["creationTimestamp": .string(text)])), type: type)
     guard let message else { return #expect(problems.isEmpty) }
     #expect(problems.map(\.kubernetesText).first?.hasSuffix(message) == true, "\(problems)")
@@ -199,11 +199,11 @@ import Testing
     var object = JSONObject()
     for number in 0..<1_000 { object["x\(number)"] = 1 }
     let type = try #require(schema.type("core.v1.Pod"))
-    #expect(SchemaCheck.problems(in: object, type: type, problemsMax: 7).count == 7)
-    #expect(SchemaCheck.firstUndecodable(in: object, type: type) == nil)
+    #expect(SchemaValidator.problems(in: object, type: type, problemsMax: 7).count == 7)
+    #expect(SchemaValidator.firstDecodingProblem(in: object, type: type) == nil)
     object["spec"] = ["restartPolicy": "Bad", "containers": [["name": 1]]]
     #expect(
-      SchemaCheck.firstUndecodable(in: object, type: type)?.path == "spec.containers[0].name")
+      SchemaValidator.firstDecodingProblem(in: object, type: type)?.path == "spec.containers[0].name")
   }
 
   // MARK: - Random values
@@ -213,15 +213,15 @@ import Testing
     var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 21))
     for type in schema.types where type.form == .fields {
       let object = generator.object(type, depth: 5)
-      let problems = SchemaCheck.problems(in: object, type: type)
+      let problems = SchemaValidator.problems(in: object, type: type)
       #expect(problems.isEmpty, "\(type.name): \(problems)")
-      #expect(SchemaCheck.pruned(object, type: type) == object)
+      #expect(SchemaValidator.pruned(object, type: type) == object)
       var extended = object
       extended["unheardOf"] = 1
       #expect(
-        SchemaCheck.problems(in: extended, type: type).map(\.kubernetesText)
+        SchemaValidator.problems(in: extended, type: type).map(\.kubernetesText)
           == [#"unknown field "unheardOf""#])
-      #expect(SchemaCheck.pruned(extended, type: type) == object)
+      #expect(SchemaValidator.pruned(extended, type: type) == object)
     }
   }
 
@@ -231,11 +231,11 @@ import Testing
     for _ in 0..<4 {
       for type in schema.types {
         let object = generator.mutated(generator.object(type, depth: 4))
-        let problems = SchemaCheck.problems(in: object, type: type)
+        let problems = SchemaValidator.problems(in: object, type: type)
         wrong += problems.isEmpty ? 0 : 1
         #expect(problems.count <= 32)
-        let pruned = SchemaCheck.pruned(object, type: type)
-        let remaining = SchemaCheck.problems(in: pruned, type: type, requiresFields: false)
+        let pruned = SchemaValidator.pruned(object, type: type)
+        let remaining = SchemaValidator.problems(in: pruned, type: type, requiresFields: false)
         // Fields below a value of the wrong type are neither pruned nor checked.
         #expect(remaining.allSatisfy { !$0.kubernetesText.hasPrefix("unknown") }, "\(remaining)")
       }
@@ -246,7 +246,7 @@ import Testing
   private func problems(
     _ text: String, _ type: String, requiresFields: Bool = true
   ) throws -> [SchemaProblem] {
-    SchemaCheck.problems(
+    SchemaValidator.problems(
       in: try #require(try JSONValue(parsing: Bytes(text)).object),
       type: try #require(schema.type(type)), requiresFields: requiresFields)
   }

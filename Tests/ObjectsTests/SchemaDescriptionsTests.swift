@@ -22,9 +22,9 @@ import Testing
   @Test func `every type and field of the commonly used kinds has a description`() {
     #expect(Self.types.count > 180)
     for type in Self.types {
-      #expect(SchemaDescriptions.kubernetes.type(type.name) != nil, "\(type.name)")
+      #expect(SchemaDescriptions.kubernetes.typeDescription(type.name) != nil, "\(type.name)")
       for field in type.fields {
-        let sentence = SchemaDescriptions.kubernetes.field(field.name, of: type.name)
+        let sentence = SchemaDescriptions.kubernetes.fieldDescription(field.name, of: type.name)
         #expect(sentence?.hasSuffix(".") == true, "\(type.name) \(field.name)")
       }
     }
@@ -33,15 +33,15 @@ import Testing
   @Test func `a field has its own description, the default one for its name, or none`() {
     let descriptions = SchemaDescriptions.kubernetes
     #expect(
-      descriptions.field("strategy", of: "apps.v1.DeploymentSpec")
+      descriptions.fieldDescription("strategy", of: "apps.v1.DeploymentSpec")
         == "How old pods are replaced by new ones.")
     #expect(
-      descriptions.field("metadata", of: "core.v1.Pod")
+      descriptions.fieldDescription("metadata", of: "core.v1.Pod")
         == "Standard metadata, such as the name and labels.")
-    #expect(descriptions.field("nothing", of: "core.v1.Pod") == nil)
+    #expect(descriptions.fieldDescription("nothing", of: "core.v1.Pod") == nil)
     // The default description of `status` does not apply to a condition.
-    #expect(descriptions.field("status", of: "apps.v1.StatefulSetCondition") == nil)
-    #expect(descriptions.type("core.v1.Nothing") == nil)
+    #expect(descriptions.fieldDescription("status", of: "apps.v1.StatefulSetCondition") == nil)
+    #expect(descriptions.typeDescription("core.v1.Nothing") == nil)
   }
 }
 

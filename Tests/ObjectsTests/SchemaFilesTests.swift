@@ -24,7 +24,7 @@ import Testing
       undescribed.formUnion(type.fields.flatMap { ["\(type.name) \($0.name)", "* \($0.name)"] })
     }
     var owner = ""
-    for line in SchemaReader.words(KubernetesText.descriptions) {
+    for line in SchemaReader.wordsByLine(EmbeddedSchemaFiles.descriptions) {
       let words = line.map(SchemaReader.string)
       if !words[0].isEmpty { owner = words[0] }
       let name = words[0].isEmpty ? "\(owner) \(words[1])" : owner

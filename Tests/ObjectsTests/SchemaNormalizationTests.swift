@@ -9,7 +9,7 @@ import Testing
   private func decoded(_ kind: String, _ text: String) throws -> String {
     let type = try #require(Schema.kubernetes.type(apiVersion: "v1", kind: kind))
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)
-    return JSONValue.object(type.decoded(object)).text()
+    return JSONValue.object(type.roundTripped(object)).text()
   }
 
   @Test func `line breaks are removed from Base64 values`() throws {

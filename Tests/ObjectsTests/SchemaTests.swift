@@ -79,7 +79,7 @@ import Testing
     #expect(Kind.lease.apiVersion == "coordination.k8s.io/v1")
     #expect(Kind.pod.apiVersion == "v1" && !Kind.node.isNamespaced)
     #expect(Kind.stored(plural: "widgets") == nil)
-    #expect(Kind.stored(apiVersion: "apps/v1", name: "ReplicaSet") == .replicaSet)
+    #expect(Kind.storedKind(apiVersion: "apps/v1", name: "ReplicaSet") == .replicaSet)
   }
 
   @Test(arguments: [

@@ -134,7 +134,7 @@ import Testing
   @Test func `fields removed from the manifest are deleted, and fields set by others are kept`()
     throws
   {
-    let patch = ThreeWayMerge.patch(
+    let patch = ThreeWayMerge.makePatch(
       original: try object(#"{"nodeSelector":{"a":"1","b":"2"},"hostNetwork":true}"#),
       modified: try object(#"{"nodeSelector":{"a":"3"}}"#),
       current: try object(
@@ -145,7 +145,7 @@ import Testing
   }
 
   @Test func `lists are compared by their merge keys`() throws {
-    let patch = ThreeWayMerge.patch(
+    let patch = ThreeWayMerge.makePatch(
       original: try object(#"{"containers":[{"name":"a","image":"1"},{"name":"b"}]}"#),
       modified: try object(#"{"containers":[{"name":"a","image":"2"},{"name":"c"}]}"#),
       current: try object(
@@ -161,7 +161,7 @@ import Testing
   }
 
   @Test func `the previous member of a union is removed`() throws {
-    let patch = ThreeWayMerge.patch(
+    let patch = ThreeWayMerge.makePatch(
       original: try object(#"{"strategy":{"type":"RollingUpdate"}}"#),
       modified: try object(#"{"strategy":{"type":"Recreate"}}"#),
       current: try object(
@@ -180,10 +180,10 @@ import Testing
        "volumes":[{"name":"v"},{"name":"w"}],"restartPolicy":"Always"}
       """#)
     #expect(
-      ThreeWayMerge.patch(original: manifest, modified: manifest, current: current, type: pod)
+      ThreeWayMerge.makePatch(original: manifest, modified: manifest, current: current, type: pod)
         .isEmpty)
     #expect(
-      ThreeWayMerge.patch(original: nil, modified: manifest, current: current, type: pod).isEmpty)
+      ThreeWayMerge.makePatch(original: nil, modified: manifest, current: current, type: pod).isEmpty)
   }
 
   /// The same port for TCP and UDP, which the merge key alone does not distinguish.
@@ -192,11 +192,11 @@ import Testing
     let manifest = try object(
       #"{"ports":[{"containerPort":53,"protocol":"UDP"},{"containerPort":53,"protocol":"TCP"}]}"#)
     #expect(
-      ThreeWayMerge.patch(
+      ThreeWayMerge.makePatch(
         original: manifest, modified: manifest, current: manifest, type: container
       ).isEmpty)
     let current = try object(#"{"ports":[{"containerPort":53,"protocol":"TCP"}]}"#)
-    let patch = ThreeWayMerge.patch(
+    let patch = ThreeWayMerge.makePatch(
       original: nil, modified: manifest, current: current, type: container)
     #expect(try StrategicMerge.apply(patch, to: current, type: container) == manifest)
   }
@@ -204,13 +204,13 @@ import Testing
   @Test func `the patch restores the manifest's element order`() throws {
     let manifest = try object(#"{"containers":[{"name":"a"},{"name":"b"}]}"#)
     let reversed = try object(#"{"containers":[{"name":"b"},{"name":"a"}]}"#)
-    let patch = ThreeWayMerge.patch(
+    let patch = ThreeWayMerge.makePatch(
       original: manifest, modified: manifest, current: reversed, type: pod)
     #expect(patch == (try object(#"{"$setElementOrder/containers":[{"name":"a"},{"name":"b"}]}"#)))
     #expect(try StrategicMerge.apply(patch, to: reversed, type: pod) == manifest)
     let injected = try object(#"{"containers":[{"name":"a"},{"name":"x"},{"name":"b"}]}"#)
     #expect(
-      ThreeWayMerge.patch(original: manifest, modified: manifest, current: injected, type: pod)
+      ThreeWayMerge.makePatch(original: manifest, modified: manifest, current: injected, type: pod)
         .isEmpty)
   }
 }

@@ -11,10 +11,10 @@ import Testing
   @Test func `a deleted pod is retained for exactly one day`() throws {
     var retention = DeletedPodRetention()
     let files = try [file(in: "a", at: 0), file(in: "a", at: 5)]
-    for file in files { #expect(retention.add(file, bytes: 1).isEmpty) }
-    #expect(retention.expire(at: time(86_399)).isEmpty)
-    #expect(retention.expire(at: time(86_400)) == [files[0]])
-    #expect(retention.expire(at: time(86_405)) == [files[1]])
+    for file in files { #expect(retention.addFile(file, bytes: 1).isEmpty) }
+    #expect(retention.removeExpiredFiles(at: time(86_399)).isEmpty)
+    #expect(retention.removeExpiredFiles(at: time(86_400)) == [files[0]])
+    #expect(retention.removeExpiredFiles(at: time(86_405)) == [files[1]])
   }
 
   @Test(arguments: 1...5 as ClosedRange<UInt64>)
@@ -26,10 +26,10 @@ import Testing
     var random = PRNG(seed: seed)
     var retained: [DeletedPodFileName: Int] = [:]
     for second in 0..<Int64(500) {
-      let new = try file(in: second == 0 ? "quiet" : "busy-\(random.below(3))", at: second)
-      let size = random.below(capacity / 10)
+      let new = try file(in: second == 0 ? "quiet" : "busy-\(random.randomBelow(3))", at: second)
+      let size = random.randomBelow(capacity / 10)
       retained[new] = size
-      for old in retention.add(new, bytes: size) {
+      for old in retention.addFile(new, bytes: size) {
         #expect(old == retained.keys.filter { $0.namespace == old.namespace }.min())
         retained[old] = nil
       }

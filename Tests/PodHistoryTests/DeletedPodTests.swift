@@ -24,7 +24,7 @@ import Testing
     let file = pod().file.array
     for _ in 0..<500 {
       var corrupted = file
-      corrupted[random.below(file.count)] = file[random.below(file.count)]
+      corrupted[random.randomBelow(file.count)] = file[random.randomBelow(file.count)]
       guard let read = DeletedPod(fullRecordIn: Bytes(corrupted)) else { continue }
       #expect(DeletedPod(fullRecordIn: read.file)?.workload == read.workload)
     }
@@ -43,7 +43,7 @@ import Testing
 
   @Test func `only the stored events that the pod lacks are added`() {
     var pod = pod()
-    pod.add([event("BackOff", "again"), event("Scheduled", at: -9)])
+    pod.mergeEvents([event("BackOff", "again"), event("Scheduled", at: -9)])
     #expect(pod.events.map(\.reason) == ["Scheduled", "BackOff"])
   }
 
@@ -68,9 +68,9 @@ import Testing
 
   @Test func `the CPU and memory peaks are updated independently`() {
     var history = PodHistory()
-    history.add(Usage(cpuNanocores: 9, memoryBytes: 1), of: "main")
-    history.add(Usage(cpuNanocores: 2, memoryBytes: 7), of: "main")
-    let peaks = ["main": Usage(cpuNanocores: 9, memoryBytes: 7)]
+    history.add(ResourceUsage(cpuNanocores: 9, memoryBytes: 1), of: "main")
+    history.add(ResourceUsage(cpuNanocores: 2, memoryBytes: 7), of: "main")
+    let peaks = ["main": ResourceUsage(cpuNanocores: 9, memoryBytes: 7)]
     #expect(PodHistory(file: history.file).peaks == peaks)
   }
 }

@@ -21,7 +21,7 @@ func pod(_ name: String = "web-1", in namespace: String = "shop", at seconds: In
   attempt.message = "out of memory"
   var container = DeletedPod.Container(name: "main", image: "web:1")
   container.attempts = [attempt]
-  container.peak = Usage(cpuNanocores: 123_456_789, memoryBytes: 4097)
+  container.peak = ResourceUsage(cpuNanocores: 123_456_789, memoryBytes: 4097)
   var pod = DeletedPod(
     namespace: namespace, name: name, uid: "uid-\(name)", deletedAt: time(seconds))
   pod.namespaceUID = "first"

@@ -73,12 +73,12 @@ import Testing
   func `mutated messages trap neither the decoder nor a node`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
-    if random.chance(Ratio(1, in: 2)) { cluster.elect(1) }
+    if random.randomBool(Probability(1, in: 2)) { cluster.elect(1) }
     var decodedCount = 0
     for _ in 0..<400 {
-      var bytes = Self.encode(Self.bodies[random.below(Self.bodies.count)]).array
-      for _ in 0..<random.below(4) {
-        bytes[random.below(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
+      var bytes = Self.encode(Self.bodies[random.randomBelow(Self.bodies.count)]).array
+      for _ in 0..<random.randomBelow(4) {
+        bytes[random.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
       }
       let message: Message
       do { message = try MessageCodec.decode(Bytes(bytes)) } catch { continue }
@@ -90,8 +90,8 @@ import Testing
       cluster.step(
         1, .received(Message(from: from, to: to, term: term, body: message.body)))
       cluster.network = []
-      if random.chance(Ratio(1, in: 8)) { cluster.completeStore(1) }
-      if random.chance(Ratio(1, in: 8)) { cluster.tick(1) }
+      if random.randomBool(Probability(1, in: 8)) { cluster.completeStore(1) }
+      if random.randomBool(Probability(1, in: 8)) { cluster.tick(1) }
     }
     #expect(decodedCount > 100)
   }

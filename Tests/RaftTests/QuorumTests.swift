@@ -20,9 +20,9 @@ import Testing
   ) {
     var random = PRNG(seed: seed)
     let nodes = (1...6 as ClosedRange<UInt64>).map { NodeID($0) }
-    let voters = nodes.filter { _ in random.chance(Ratio(2, in: 3)) }
-    let outgoing = nodes.filter { _ in random.chance(Ratio(1, in: 3)) }
-    let match = Dictionary(uniqueKeysWithValues: nodes.map { ($0, random.below(7 as UInt64)) })
+    let voters = nodes.filter { _ in random.randomBool(Probability(2, in: 3)) }
+    let outgoing = nodes.filter { _ in random.randomBool(Probability(1, in: 3)) }
+    let match = Dictionary(uniqueKeysWithValues: nodes.map { ($0, random.randomBelow(7 as UInt64)) })
     let configuration = ClusterConfiguration(voters: voters, outgoing: outgoing)
     func best(_ half: [NodeID]) -> UInt64 {
       Self.majorities(of: half).map { $0.map { match[$0] ?? 0 }.min() ?? 0 }.max() ?? 0
@@ -38,12 +38,12 @@ import Testing
   {
     var random = PRNG(seed: seed)
     let nodes = (1...5 as ClosedRange<UInt64>).map { NodeID($0) }
-    let voters = nodes.filter { _ in random.chance(Ratio(3, in: 4)) }
-    let outgoing = nodes.filter { _ in random.chance(Ratio(1, in: 3)) }
+    let voters = nodes.filter { _ in random.randomBool(Probability(3, in: 4)) }
+    let outgoing = nodes.filter { _ in random.randomBool(Probability(1, in: 3)) }
     guard !voters.isEmpty else { return }
     var votes: [NodeID: Bool] = [:]
-    for node in nodes where random.chance(Ratio(2, in: 3)) {
-      votes[node] = random.chance(Ratio(1, in: 2))
+    for node in nodes where random.randomBool(Probability(2, in: 3)) {
+      votes[node] = random.randomBool(Probability(1, in: 2))
     }
     func wins(_ granted: Set<NodeID>) -> Bool {
       [voters, outgoing].allSatisfy { half in

@@ -28,7 +28,7 @@ struct RaftFaultRun {
   var cluster: TestCluster
   var random: PRNG
   let injectedBug: InjectedBug
-  let faultRate: Ratio
+  let faultRate: Probability
   /// The duration of a partition, in steps.
   let partitionSteps: Int
   var violations: [String] = []
@@ -47,13 +47,13 @@ struct RaftFaultRun {
 
   init(seed: UInt64, injectedBug: InjectedBug = .none) {
     random = PRNG(seed: seed)
-    faultRate = Ratio(UInt64(random.below(4)), in: 3 + random.below(4 as UInt64))
-    partitionSteps = 250 + random.below(750)
-    let size = random.chance(Ratio(1, in: 3)) ? 5 : 3
+    faultRate = Probability(UInt64(random.randomBelow(4)), in: 3 + random.randomBelow(4 as UInt64))
+    partitionSteps = 250 + random.randomBelow(750)
+    let size = random.randomBool(Probability(1, in: 3)) ? 5 : 3
     cluster = TestCluster(
       voters: Array(1...UInt64(size)), spare: [UInt64(size) + 1], electionTicks: 5,
-      logTailBytesMax: random.below(400), appendBytesMax: 1 + random.below(60),
-      inflightBytesMax: 1 + random.below(200), logLackedBytesMax: seed % 4 == 3 ? 600 : 0,
+      logTailBytesMax: random.randomBelow(400), appendBytesMax: 1 + random.randomBelow(60),
+      inflightBytesMax: 1 + random.randomBelow(200), logLackedBytesMax: seed % 4 == 3 ? 600 : 0,
       seed: seed)
     self.injectedBug = injectedBug
   }
@@ -63,7 +63,7 @@ struct RaftFaultRun {
     for step in 0..<steps where violations.isEmpty {
       if step % partitionSteps == 0 {
         let isPartitioned = shouldInjectFault()
-        partition = Set(cluster.ids.filter { _ in isPartitioned && random.chance(Ratio(1, in: 3)) })
+        partition = Set(cluster.ids.filter { _ in isPartitioned && random.randomBool(Probability(1, in: 3)) })
       }
       performRandomAction(partition: partition)
     }
@@ -72,29 +72,29 @@ struct RaftFaultRun {
   }
 
   private mutating func performRandomAction(partition: Set<NodeID>) {
-    let id = cluster.ids[random.below(cluster.ids.count)].value
-    switch random.below(100) {
+    let id = cluster.ids[random.randomBelow(cluster.ids.count)].value
+    switch random.randomBelow(100) {
     case 0..<18: act(id) { $0.step(id, .tick) }
     case 18..<62: deliver(partition: partition)
     case 62..<80:
       act(id) { $0.completeStore(id) }
-      if injectedBug == .hardStateForgotten, random.chance(Ratio(1, in: 4)) { restart(id) }
+      if injectedBug == .hardStateForgotten, random.randomBool(Probability(1, in: 4)) { restart(id) }
     case 80..<88: propose(preferLeader(id))
     case 88..<92: startRead(preferLeader(id))
     case 92..<94: if shouldInjectFault() { restart(id) }
     case 94..<96: compact(id)
     case 96..<97:
       guard shouldInjectFault() else { return }
-      let other = cluster.ids[random.below(cluster.ids.count)]
+      let other = cluster.ids[random.randomBelow(cluster.ids.count)]
       act(id) { $0.step(id, .disconnected(other)) }
     case 97..<98:
       guard shouldInjectFault() else { return }
-      let other = cluster.ids[random.below(cluster.ids.count)]
+      let other = cluster.ids[random.randomBelow(cluster.ids.count)]
       act(id) { $0.step(id, .transferLeadership(to: other)) }
     case 98..<99: changeMembership(id)
     default:
       if !cluster.network.isEmpty {
-        let copy = cluster.network[random.below(cluster.network.count)]
+        let copy = cluster.network[random.randomBelow(cluster.network.count)]
         cluster.network.append(copy)
       }
     }
@@ -104,18 +104,18 @@ struct RaftFaultRun {
   /// `id`.
   private mutating func preferLeader(_ id: UInt64) -> UInt64 {
     let leaders = cluster.ids.filter { cluster[$0.value].node.role == .leader }
-    guard !leaders.isEmpty, random.chance(Ratio(3, in: 4)) else { return id }
-    return leaders[random.below(leaders.count)].value
+    guard !leaders.isEmpty, random.randomBool(Probability(3, in: 4)) else { return id }
+    return leaders[random.randomBelow(leaders.count)].value
   }
 
   private mutating func deliver(partition: Set<NodeID>) {
     guard !cluster.network.isEmpty else { return }
     // Usually deliver the oldest message, so that the cluster makes progress.
-    let position = random.chance(Ratio(3, in: 4)) ? 0 : random.below(cluster.network.count)
+    let position = random.randomBool(Probability(3, in: 4)) ? 0 : random.randomBelow(cluster.network.count)
     let message = forge(cluster.network[position])
     cluster.network[position] = message
     let isPartitioned = partition.contains(message.from) != partition.contains(message.to)
-    if isPartitioned || (random.chance(Ratio(1, in: 30)) && shouldInjectFault()) {
+    if isPartitioned || (random.randomBool(Probability(1, in: 30)) && shouldInjectFault()) {
       cluster.network.remove(at: position)
       forgeResponse(to: message)
     } else {
@@ -143,7 +143,7 @@ struct RaftFaultRun {
 
   /// The fault rate differs between runs, because a cluster that always fails makes little
   /// progress.
-  private mutating func shouldInjectFault() -> Bool { random.chance(faultRate) }
+  private mutating func shouldInjectFault() -> Bool { random.randomBool(faultRate) }
 
   private mutating func act(_ id: UInt64, _ action: (inout TestCluster) -> Void) {
     guard cluster[id].isUp else { return }
@@ -258,9 +258,9 @@ struct RaftFaultRun {
   /// Raft does not transfer the snapshot data itself. Here the transfer succeeds immediately or is
   /// rejected.
   private mutating func install(_ metadata: SnapshotMetadata, from leader: NodeID, at id: NodeID) {
-    guard random.chance(Ratio(4, in: 5)) else {
+    guard random.randomBool(Probability(4, in: 5)) else {
       act(id.value) { $0.step(id.value, .snapshotRejected) }
-      if random.chance(Ratio(1, in: 2)) {
+      if random.randomBool(Probability(1, in: 2)) {
         act(leader.value) { $0.step(leader.value, .snapshotFailed(to: id)) }
       }
       return
@@ -273,9 +273,9 @@ struct RaftFaultRun {
 
   private mutating func changeMembership(_ id: UInt64) {
     guard cluster[id].isUp, cluster[id].node.role == .leader else { return }
-    let picked = cluster.ids.filter { _ in random.chance(Ratio(3, in: 4)) }
+    let picked = cluster.ids.filter { _ in random.randomBool(Probability(3, in: 4)) }
     guard picked.count >= 2 else { return }
-    let learners = cluster.ids.filter { !picked.contains($0) && random.chance(Ratio(1, in: 2)) }
+    let learners = cluster.ids.filter { !picked.contains($0) && random.randomBool(Probability(1, in: 2)) }
     let target = ClusterConfiguration(voters: picked, learners: learners)
     var isCreated = false
     act(id) { cluster in

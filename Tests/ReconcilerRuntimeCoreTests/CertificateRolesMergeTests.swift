@@ -17,20 +17,20 @@ import Testing
   }
 
   @Test func `unmodified roles are replaced with those of this version`() {
-    #expect(merge.roles(replacing: merge.previousDefaults) == merge.defaults)
+    #expect(merge.mergedRoles(replacing: merge.previousDefaults) == merge.defaults)
   }
 
   @Test func `roles that an administrator modified receive only the new permissions`() {
     let changed = [role("manager", "/a/", "/mine/"), role("backup", "/")]
     #expect(
-      merge.roles(replacing: changed) == [
+      merge.mergedRoles(replacing: changed) == [
         role("manager", "/a/", "/mine/", "/new/"), role("backup", "/"), role("node", "/n/"),
         role("proxy", "/p/"),
       ])
     // A default is added only once. If the administrator removes it, it is not added again.
     let later = CertificateRolesMerge(defaults: merge.defaults, previousDefaults: merge.defaults)
     #expect(
-      later.roles(replacing: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
+      later.mergedRoles(replacing: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
         == [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
   }
 }

@@ -11,12 +11,12 @@ import Testing
 final class ScriptedReconciler: Reconciler, @unchecked Sendable {
   let name = "script"
   let electsLeader: Bool
-  var reads: [Objects.Collection] = [.nodes]
-  var collections: [Objects.Collection] { reads }
-  var plan: (ClusterView) -> Plan
+  var reads: [Objects.KeyCollection] = [.nodes]
+  var collections: [Objects.KeyCollection] { reads }
+  var plan: (ClusterView) -> ReconcilePlan
   private(set) var reconcileCount = 0
 
-  init(electsLeader: Bool = true, _ plan: @escaping (ClusterView) -> Plan) {
+  init(electsLeader: Bool = true, _ plan: @escaping (ClusterView) -> ReconcilePlan) {
     self.electsLeader = electsLeader
     self.plan = plan
   }
@@ -25,7 +25,7 @@ final class ScriptedReconciler: Reconciler, @unchecked Sendable {
     [.everything]
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     reconcileCount += 1
     return plan(view)
   }
@@ -43,7 +43,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
   @Test func `sequential steps are committed one at a time`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
-      exists("c", view) ? .nothing : Plan([put("a"), put("b"), put("c")])
+      exists("c", view) ? .nothing : ReconcilePlan([put("a"), put("b"), put("c")])
     }
     let process = stage.start([reconciler])
     process.delivery = { isCommit($0) ? .held : .immediate }
@@ -61,7 +61,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     let stage = ComponentHarness()
     let names = (0..<10).map { "p\($0)" }
     let reconciler = ScriptedReconciler { view in
-      exists("p0", view) ? .nothing : Plan(names.map { put($0) }, order: .independent)
+      exists("p0", view) ? .nothing : ReconcilePlan(names.map { put($0) }, order: .independent)
     }
     let process = stage.start([reconciler]) { $0.commitsMax = 4 }
     process.delivery = { isCommit($0) ? .held : .immediate }
@@ -97,7 +97,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     stage.setDesiredCount(1)
     var isFinished = false
     let reconciler = ScriptedReconciler { _ in
-      isFinished ? .nothing : Plan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
+      isFinished ? .nothing : ReconcilePlan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
     }
     let process = stage.start([reconciler])
     stage.advance(.seconds(10))
@@ -118,7 +118,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     stage.setDesiredCount(1)
     let reconciler = ScriptedReconciler { view in
       guard let node = view[.actualNode("n1")], !exists("a", view) else { return .nothing }
-      return Plan([put("a", guards: [.unchanged(node)])])
+      return ReconcilePlan([put("a", guards: [.unchanged(node)])])
     }
     let process = stage.start([reconciler])
     stage.settle()
@@ -138,7 +138,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
   @Test func `a commit that the store rejects is retried with increasing backoff`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
-      exists("a", view) ? .nothing : Plan([put("a"), put("b")])
+      exists("a", view) ? .nothing : ReconcilePlan([put("a"), put("b")])
     }
     let process = stage.start([reconciler])
     var isFull = true
@@ -164,7 +164,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
       meta["name"] = "p"
       var pod = JSONObject()
       pod["metadata"] = .object(meta)
-      return Plan([Step([.create(.pod, pod)])])
+      return ReconcilePlan([Step([.create(.pod, pod)])])
     }
     let process = stage.start([reconciler])
     stage.advance(.seconds(10))
@@ -179,7 +179,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
   @Test func `a requested requeue happens even if nothing changes`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
-      var plan = Plan()
+      var plan = ReconcilePlan()
       plan.requeueAfter = .seconds(60)
       return plan
     }
@@ -217,7 +217,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
       guard let node = view[ObjectKey(.node, name: "n1")], !exists("b", view) else {
         return .nothing
       }
-      return Plan(
+      return ReconcilePlan(
         ["a", "b"].map { uid in
           var step = put(uid)
           step.event = PlannedEvent(regarding: node, reason: "Told", message: uid)
@@ -246,7 +246,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
       .put(.desiredPod(node: "n1", uid: "x\($0)"), JSONObject(), from: nil)
     }
     let tooMany = step
-    let reconciler = ScriptedReconciler { _ in Plan([tooMany]) }
+    let reconciler = ScriptedReconciler { _ in ReconcilePlan([tooMany]) }
     let process = stage.start([reconciler])
     stage.advance(.seconds(1))
     #expect(stage.pods().isEmpty)

@@ -37,17 +37,17 @@ extension ComponentHarness {
     objects(.event).map(\.json).filter { $0["reason"] == reason }
   }
 
-  func write(_ intent: Intent) throws {
+  func write(_ intent: WriteIntent) throws {
     var context = PlanContext(now: moment.wall, random: PRNG(seed: UInt64(store.revision)))
     let view = ClusterView(objects(.namespace) + objects(.resourceQuota))
     let transaction = try ObjectRegistry(writer: "test").transaction(
       for: Step([intent]), in: view, context: &context)
-    _ = store.txn(transaction.request(eventLease: 0))
+    _ = store.txn(transaction.txnRequest(eventLease: 0))
   }
 
   func create(_ kind: Kind, _ name: String, spec: JSONValue = [:]) throws {
     var json = JSONObject()
-    json.edit("metadata") { meta in
+    json.editMember("metadata") { meta in
       meta["name"] = .string(name)
       if kind.isNamespaced { meta["namespace"] = "team" }
     }

@@ -12,8 +12,8 @@ struct PodCountReconciler: Reconciler {
   var name = "filler"
   var electsLeader = true
   var batchesChanges = false
-  var collections: [Objects.Collection] { [.nodes] }
-  var order = Plan.Order.independent
+  var collections: [Objects.KeyCollection] { [.nodes] }
+  var order = ReconcilePlan.StepOrder.independent
   /// The name prefix of the nodes that it manages.
   var prefix = ""
 
@@ -29,16 +29,16 @@ struct PodCountReconciler: Reconciler {
     }
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.actualNode(let node)) = key else { return .nothing }
     let desired = Int(view[.actualNode(node)]?.json["want"]?.int64 ?? 0)
     let pods = view.entries(ofNode: node).filter {
       if case .desiredPod = $0.key { true } else { false }
     }
     if pods.count > desired {
-      return Plan(pods.dropFirst(desired).map { Step([.remove($0)]) }, order: order)
+      return ReconcilePlan(pods.dropFirst(desired).map { Step([.remove($0)]) }, order: order)
     }
-    return Plan(
+    return ReconcilePlan(
       (pods.count..<desired).map { _ in
         let uid = String(context.random.next(), radix: 16)
         return Step([.put(.desiredPod(node: node, uid: uid), JSONObject(), from: nil)])
@@ -77,7 +77,7 @@ final class Process {
   private(set) var leases: Set<Int64> = []
   /// The lease that a restarted process would find.
   private(set) var savedLease: Int64?
-  var tickets: [PlanTicket] = []
+  var tickets: [WaitingPlanTicket] = []
   var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
   var heldCalls: [(StoreCallID, StoreCall)] = []
   /// The calls that the component has abandoned, and that the store may still receive.
@@ -236,8 +236,8 @@ final class ComponentHarness {
   /// The index of the process that wrote each revision.
   private(set) var writers: [Int64: Int] = [:]
 
-  var moment: Moment {
-    Moment(
+  var moment: ClockReading {
+    ClockReading(
       instant: now, wall: WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000))
   }
 

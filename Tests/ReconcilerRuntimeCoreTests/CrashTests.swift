@@ -9,9 +9,9 @@ import Testing
 /// surplus object.
 @Suite struct `A component under faults` {
   /// Kills the process after each of its writes in turn. Another process then takes over.
-  @Test(arguments: [Plan.Order.sequential, .independent])
+  @Test(arguments: [ReconcilePlan.StepOrder.sequential, .independent])
   func `if a process is killed after any write, the next one reaches the desired state`(
-    order: Plan.Order
+    order: ReconcilePlan.StepOrder
   ) {
     var writes = 0
     var moment = 0
@@ -150,7 +150,7 @@ private struct ComponentFaultScenario {
     start()
     for _ in 0..<40 where violation == nil {
       performRandomAction()
-      stage.advance(.milliseconds(Int64(random.below(3000))))
+      stage.advance(.milliseconds(Int64(random.randomBelow(3000))))
       check()
     }
     for process in alive {
@@ -178,8 +178,8 @@ private struct ComponentFaultScenario {
   }
 
   private mutating func performRandomAction() {
-    let process = alive[random.below(alive.count)]
-    switch random.below(12) {
+    let process = alive[random.randomBelow(alive.count)]
+    switch random.randomBelow(12) {
     case 0:
       process.isAlive = false
       alive.removeAll { $0 === process }
@@ -198,7 +198,7 @@ private struct ComponentFaultScenario {
       var dice = random.fork()
       process.delivery = { call in
         guard isCommit(call) else { return .immediate }
-        switch dice.below(4) {
+        switch dice.randomBelow(4) {
         case 0: return .held
         case 1: return .responseLost
         case 2: return .requestLost
@@ -214,9 +214,9 @@ private struct ComponentFaultScenario {
       process.deliversSlowly.toggle()
     case 10:
       var dice = random.fork()
-      process.rejection = { isCommit($0) && dice.below(3) == 0 ? .noSpace : nil }
+      process.rejection = { isCommit($0) && dice.randomBelow(3) == 0 ? .noSpace : nil }
     default:
-      if random.below(2) == 0 {
+      if random.randomBelow(2) == 0 {
         process.release()
       } else {
         process.loseHeldCallsUntilLater()

@@ -15,7 +15,7 @@ import Testing
 
   init() {
     process = stage.start([
-      DefinitionReconciler(), CustomAPIServices(), GarbageCollector(), NamespaceReconciler(),
+      CRDReconciler(), CustomAPIServiceReconciler(), GarbageCollector(), NamespaceReconciler(),
       QuotaReconciler(),
     ])
     stage.settle()

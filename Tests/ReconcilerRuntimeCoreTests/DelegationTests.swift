@@ -16,7 +16,7 @@ import Testing
     ["apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["nodes"]]
   ]
   /// The API server's response for an admitted step.
-  private static let admitted = DelegatedStep.Outcome.admitted(
+  private static let admitted = DelegatedStep.AdmissionOutcome.admitted(
     ObjectTransaction(writes: [.put(key: nodeKey, value: #"{"metadata":{"name":"made"}}"#)]))
 
   private func configure(_ plural: String, _ field: String, _ value: JSONValue) throws {
@@ -47,15 +47,15 @@ import Testing
     let script = ScriptedReconciler { view in
       guard view[Self.extraKey] == nil, view[Self.blocker] == nil else { return .nothing }
       let node = JSONObject([.init(name: "metadata", value: ["name": "made"])])
-      let intents: [Intent] = [.create(.node, node), .put(Self.extraKey, JSONObject(), from: nil)]
-      return Plan([Step(intents, guards: [.absent(Self.blocker)])])
+      let intents: [WriteIntent] = [.create(.node, node), .put(Self.extraKey, JSONObject(), from: nil)]
+      return ReconcilePlan([Step(intents, guards: [.absent(Self.blocker)])])
     }
     let process = stage.start([script]) { $0.hasAdmissionRules = true }
     stage.settle()
     return process
   }
 
-  private func respond(_ process: Process, _ outcome: DelegatedStep.Outcome) throws {
+  private func respond(_ process: Process, _ outcome: DelegatedStep.AdmissionOutcome) throws {
     try #require(process.delegated.count == 1)
     process.send(.admitted(process.delegated.removeFirst().ticket, outcome))
     stage.settle()
@@ -94,8 +94,8 @@ import Testing
     #expect(revisions.isEmpty)
   }
 
-  @Test(arguments: [DelegatedStep.Outcome.outdated, .rejected(.failed("no"))])
-  func `a step that is not admitted is planned again`(outcome: DelegatedStep.Outcome) throws {
+  @Test(arguments: [DelegatedStep.AdmissionOutcome.outdated, .rejected(.failed("no"))])
+  func `a step that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome) throws {
     try addWebhook()
     let process = start()
     try respond(process, outcome)

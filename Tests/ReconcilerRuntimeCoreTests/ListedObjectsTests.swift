@@ -44,8 +44,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       var known: [Int: Int64] = [:]
       var found: [Int: Int64] = [:]
       for number in 0..<12 {
-        if random.below(2) == 0 { known[number] = Int64(random.below(3)) + 1 }
-        if random.below(2) == 0 { found[number] = Int64(random.below(3)) + 1 }
+        if random.randomBelow(2) == 0 { known[number] = Int64(random.randomBelow(3)) + 1 }
+        if random.randomBelow(2) == 0 { found[number] = Int64(random.randomBelow(3)) + 1 }
       }
       let objects = try known.keys.sorted().map { try object($0, mod: known[$0] ?? 0) }
       let values = found.keys.sorted().map { value($0, mod: found[$0] ?? 0) }
@@ -83,8 +83,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
   }
 
   @Test func `an undecodable value reports its reason`() {
-    func reason(_ key: Bytes, _ value: Bytes) -> UndecodableObject? {
-      do throws(UndecodableObject) {
+    func reason(_ key: Bytes, _ value: Bytes) -> UndecodableObjectError? {
+      do throws(UndecodableObjectError) {
         _ = try StoredObject(decoding: KeyValue(key: key, value: value))
         return nil
       } catch {
@@ -123,18 +123,18 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
     var decoded = 0
     for _ in 0..<3000 {
       var bytes = text.array
-      for _ in 0..<(1 + random.below(3)) {
-        let position = random.below(bytes.count)
-        switch random.below(3) {
-        case 0: bytes[position] = UInt8(random.below(UInt64(256)))
+      for _ in 0..<(1 + random.randomBelow(3)) {
+        let position = random.randomBelow(bytes.count)
+        switch random.randomBelow(3) {
+        case 0: bytes[position] = UInt8(random.randomBelow(UInt64(256)))
         case 1: bytes.remove(at: position)
-        default: bytes.insert(bytes[random.below(bytes.count)], at: position)
+        default: bytes.insert(bytes[random.randomBelow(bytes.count)], at: position)
         }
       }
-      let key: Bytes = random.below(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
+      let key: Bytes = random.randomBelow(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
       let value = KeyValue(key: key, modRevision: 3, value: Bytes(bytes))
-      let object = Result { () throws(UndecodableObject) in try StoredObject(decoding: value) }
-      let listed = Result { () throws(UndecodableObject) in
+      let object = Result { () throws(UndecodableObjectError) in try StoredObject(decoding: value) }
+      let listed = Result { () throws(UndecodableObjectError) in
         try StoredObject.decodingLazily(value, sharing: subtrees)
       }
       switch (object, listed) {

@@ -12,13 +12,13 @@ import Testing
 private struct CrashingReconciler: Reconciler {
   let name = "filler"
   let electsLeader = true
-  let collections: [Objects.Collection] = [.nodes]
+  let collections: [Objects.KeyCollection] = [.nodes]
   let crashesInKeys: Bool
   let crashContext = CrashContext()
   let log = Guarded<[String]>([])
 
   private func read(_ object: StoredObject?) {
-    if object?.json["want"] == 13 { log.with { $0.append(crashContext.current) } }
+    if object?.json["want"] == 13 { log.withLock { $0.append(crashContext.current) } }
   }
 
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -26,7 +26,7 @@ private struct CrashingReconciler: Reconciler {
     return PodCountReconciler().affectedKeys(old: old, new: new, in: view)
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     if case .key(let key) = key { read(view[key]) }
     return PodCountReconciler().reconcile(key, in: view, context: &context)
   }
@@ -51,7 +51,7 @@ private struct CrashingReconciler: Reconciler {
     }
     for _ in 0..<2 {
       let (process, reconciler) = start()
-      let line = reconciler.log.with { $0.first }
+      let line = reconciler.log.withLock { $0.first }
       #expect(line == expected)
       #expect(reconciler.crashContext.current.isEmpty)
       crashes += [line.flatMap(CrashRecord.init)].compactMap(\.self)
@@ -67,7 +67,7 @@ private struct CrashingReconciler: Reconciler {
     harness.settle()
     #expect(harness.pods().count == (isDeleted ? 0 : 1))
     #expect(process.component.status.quarantinedKeys == 0)
-    let lines = reconciler.log.with { $0 }
+    let lines = reconciler.log.withLock { $0 }
     #expect(lines.isEmpty)
   }
 

@@ -47,8 +47,8 @@ import Testing
     let process = harness.start([ReplicaSetReconciler()])
     harness.settle()
     process.delivery = { call in
-      guard case .txn = call, random.chance(Ratio(1, in: 12)) else { return .immediate }
-      return [.held, .held, .requestLost, .responseLost][random.below(4)]
+      guard case .txn = call, random.randomBool(Probability(1, in: 12)) else { return .immediate }
+      return [.held, .held, .requestLost, .responseLost][random.randomBelow(4)]
     }
     for number in 0..<4 { try harness.create(.replicaSet, "s\(number)", replicas: 6) }
     for round in 0..<6 {
@@ -67,7 +67,7 @@ import Testing
 
   @Test func `pods of one node that name the same Secret are dispatched together`() throws {
     let harness = try ComponentHarness.withNamespaces()
-    let process = harness.start([Dispatcher()])
+    let process = harness.start([PodDispatcher()])
     harness.settle()
     let spec = ComponentHarness.podSpec.setting("nodeName", "n1").setting(
       "imagePullSecrets", [["name": "s"]])

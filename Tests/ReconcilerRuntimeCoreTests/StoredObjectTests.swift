@@ -53,7 +53,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
 
   @Test func `invalid JSON is also rejected for kinds that are cached as text`() {
     for wrong in ["", "[]", "{", #"{"a":1,"a":2}"#] {
-      #expect(throws: UndecodableObject.self) {
+      #expect(throws: UndecodableObjectError.self) {
         try read(pair(key, wrong), asText: [.configMap])
       }
     }

@@ -34,7 +34,7 @@ import Testing
   @Test func `an unreadable pod keeps its quota and node assignment until it is deleted`() throws {
     try harness.create(.resourceQuota, "q", spec: ["hard": ["pods": "1", "cpu": "5"]])
     try harness.create(.pod, "p", spec: ComponentHarness.podSpec.setting("nodeName", "n1"))
-    try damage(ComponentHarness.key(.pod, "p"), under: [QuotaReconciler(), Dispatcher()])
+    try damage(ComponentHarness.key(.pod, "p"), under: [QuotaReconciler(), PodDispatcher()])
     func used() throws -> JSONValue? {
       try harness.object(.resourceQuota, "q").json["status"]?["used"]
     }
@@ -119,14 +119,14 @@ import Testing
 
   @Test func `an unreadable Service stays routed`() throws {
     try harness.create(.service, "web", spec: ["ports": [["port": 80]]])
-    try damage(ComponentHarness.key(.service, "web"), under: [NetworkReconciler()])
+    try damage(ComponentHarness.key(.service, "web"), under: [NetworkRecordReconciler()])
     #expect(harness.store.keys(under: "/network/services/").count == 1)
   }
 
   @Test func `an unreadable desired pod is written again`() throws {
     try harness.create(.pod, "p", spec: ComponentHarness.podSpec.setting("nodeName", "n1"))
     try damage(
-      .desiredPod(node: "n1", uid: harness.object(.pod, "p").meta.uid), under: [Dispatcher()])
+      .desiredPod(node: "n1", uid: harness.object(.pod, "p").meta.uid), under: [PodDispatcher()])
     #expect(try harness.pods().map { try StoredObject(decoding: $0).meta.name } == ["p"])
   }
 

@@ -11,19 +11,19 @@ import Testing
 private struct UsageRequester: Reconciler {
   let name = "asker"
   let electsLeader = true
-  let collections: [Objects.Collection] = [.nodes]
+  let collections: [Objects.KeyCollection] = [.nodes]
 
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     [.everything]
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard context.usage != nil else {
       return .requestingUsage(UsageRequest(namespace: "a", selector: .everything))
     }
     let count = (context.savedState as? Int ?? 0) + 1
     context.savedState = count
-    return Plan([Step([.put(.desiredPod(node: "n1", uid: "\(count)"), JSONObject(), from: nil)])])
+    return ReconcilePlan([Step([.put(.desiredPod(node: "n1", uid: "\(count)"), JSONObject(), from: nil)])])
   }
 }
 

@@ -183,7 +183,7 @@ import Testing
   }
 
   @Test func `view is aggregated into edit, and edit into admin`() throws {
-    var world = world([RoleAggregation()])
+    var world = world([RoleAggregationReconciler()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {
       let rules = PolicyRule.rules(of: try self.role(world, role).json)
       let attributes = AccessAttributes(verb: verb, .resource(.init(plural: resource)))
@@ -215,7 +215,7 @@ import Testing
         "metadata": ["name": "odd"], "aggregationRule": rule, "rules": "x",
       ])
       _ = view.put(role)
-      let aggregation = RoleAggregation()
+      let aggregation = RoleAggregationReconciler()
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
       #expect(aggregation.affectedKeys(old: nil, new: role, in: view).isEmpty)
       #expect(aggregation.reconcile(.key(role.key), in: view, context: &context) == .nothing)

@@ -11,7 +11,7 @@ struct BatchWorld {
   var world: World
   let key: ObjectKey
 
-  static let reconcilers: [any Reconciler] = [JobReconciler(), CronJobReconciler(), JobExpiry()]
+  static let reconcilers: [any Reconciler] = [JobReconciler(), CronJobReconciler(), JobTTLReconciler()]
 
   /// A test action. One that affects a single pod uses the first active pod by name.
   enum Move {
@@ -73,7 +73,7 @@ struct BatchWorld {
       case .restarts(let count): report(active[0], "Running", ["restartCount": .number(count)])
       case .evict:
         var options = DeleteOptions()
-        options.disruption = Disruption(reason: "EvictionByEvictionAPI", message: "")
+        options.disruption = PodDisruptionReason(reason: "EvictionByEvictionAPI", message: "")
         world.apply(Step([.delete(active[0], options)]))
       case .mark(let field, let value):
         world.edit(
@@ -118,7 +118,7 @@ struct BatchWorld {
 
   private mutating func report(_ pod: StoredObject, _ phase: JSONValue, _ container: JSONValue) {
     var json = pod.json
-    json.edit("status") {
+    json.editMember("status") {
       $0["phase"] = phase
       $0["containerStatuses"] = [container.setting(["name"], "c")]
     }

@@ -111,9 +111,9 @@ extension StorageScene {
     var (scene, random) = (Scene(accessMode: "ReadWriteOnce", seed: seed), PRNG(seed: seed))
     scene.addVolume("alias")
     for _ in 0..<40 {
-      let (node, claim) = (["n1", "n2"][random.below(2)], ["data", "alias"][random.below(2)])
+      let (node, claim) = (["n1", "n2"][random.randomBelow(2)], ["data", "alias"][random.randomBelow(2)])
       let name = "\(claim)-\(node)"
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0: scene.attach()
       case 1: scene.unresponsiveNodes.formSymmetricDifference([node])
       case _ where scene.object(.pod, name) == nil:
@@ -183,10 +183,10 @@ extension StorageScene {
     let rejected = StoredObject(key: chosen.key, json: json, createRevision: 1, modRevision: 1)
     let delays = (0..<7).map { _ in
       backoff.update(old: chosen, new: rejected)
-      return backoff.delay(of: pod, now: WallTime(milliseconds: 0))?.components.seconds
+      return backoff.remainingDelay(of: pod, now: WallTime(milliseconds: 0))?.components.seconds
     }
     #expect(delays == [nil, 1, 2, 4, 8, 10, 10])
-    #expect(backoff.delay(of: pod, now: WallTime(milliseconds: 10_000)) == nil)
+    #expect(backoff.remainingDelay(of: pod, now: WallTime(milliseconds: 10_000)) == nil)
   }
 
   @Test func `a pod waits until a CSI driver publishes enough capacity`() {

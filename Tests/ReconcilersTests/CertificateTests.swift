@@ -63,25 +63,25 @@ import Testing
   }
 
   @Test func `requests are parsed as OpenSSL wrote them`() throws {
-    let user = try #require(RequestedNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
+    let user = try #require(CertificateRequestNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
     #expect(user.commonName == "ada" && user.organizations == ["dev", "ops"])
     #expect(user.subject.map(\.text) == ["dev", "ops", "x", "first", "ada"])
-    let serving = try #require(RequestedNames(pem: Bytes(Samples.serving)))
+    let serving = try #require(CertificateRequestNames(pem: Bytes(Samples.serving)))
     #expect(serving.alternativeNames.map(\.value) == ["n1", "N2", Bytes([192, 0, 2, 1])])
   }
 
   @Test func `any bytes are either parsed or rejected`() throws {
-    let der = try #require(RequestedNames(pem: Bytes(Samples.serving))).der.array
+    let der = try #require(CertificateRequestNames(pem: Bytes(Samples.serving))).der.array
     func isRead(_ der: [UInt8]) -> Bool {
       let text = Base64.encode(Bytes(der))
       let pem = "-----BEGIN CERTIFICATE REQUEST-----\n\(text)\n-----END CERTIFICATE REQUEST-----"
-      return RequestedNames(pem: Bytes(pem)) != nil
+      return CertificateRequestNames(pem: Bytes(pem)) != nil
     }
     #expect(!der.indices.contains { isRead(Array(der[..<$0])) })
     var random = PRNG(seed: 1)
     let read = (0..<2000).count { _ in
       var changed = der
-      for _ in 0...random.below(3) { changed[random.below(der.count)] = UInt8(random.below(256)) }
+      for _ in 0...random.randomBelow(3) { changed[random.randomBelow(der.count)] = UInt8(random.randomBelow(256)) }
       return isRead(changed)
     }
     #expect(read > 200 && read < 1800)
@@ -179,7 +179,7 @@ import Testing
     #expect(request(in: pending).conditions == [])
     let world = try world([Samples.object(Samples.user, .client)])
     let old = try #require(world.store[key])
-    let intents: [Intent] =
+    let intents: [WriteIntent] =
       [[], ["Denied"], ["Approved", "Denied"], ["Approved", "Approved"]].map {
         .updateSubresource(from: old, to: withConditions($0, old), .approval)
       } + [.updateStatus(from: old, to: withConditions(["Approved"], old))]

@@ -9,7 +9,7 @@ extension StoredObject {
   /// Returns an API object, keyed by its own `kind` and `metadata`.
   static func of(_ json: JSONValue, revision: Int64 = 1) -> StoredObject {
     guard let object = json.object,
-      let kind = Kind.stored(
+      let kind = Kind.storedKind(
         apiVersion: object["apiVersion"]?.string ?? "", name: object["kind"]?.string ?? "")
     else { preconditionFailure("no object of a kept kind: \(json.text())") }
     let meta = ObjectMeta(of: object)

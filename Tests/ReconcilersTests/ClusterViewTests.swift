@@ -20,7 +20,7 @@ import Testing
       pod("1"), pod("2", owners: plain), pod("3", owners: controlled), pod("4", "b"),
     ])
     func names() -> [String] {
-      view.uncontrolled(.pod, in: "a", matching: .everything).map(\.meta.name)
+      view.objectsWithoutController(.pod, in: "a", matching: .everything).map(\.meta.name)
     }
     #expect(names() == ["1", "2"])
     _ = view.put(pod("1", owners: controlled))
@@ -29,6 +29,6 @@ import Testing
     #expect(names() == ["2", "3"])
     _ = view.remove(pod("2").key)
     #expect(names() == ["3"])
-    #expect(view.uncontrolled(.replicaSet, in: "a", matching: .everything).isEmpty)
+    #expect(view.objectsWithoutController(.replicaSet, in: "a", matching: .everything).isEmpty)
   }
 }

@@ -12,7 +12,7 @@ import Testing
     #expect(lines.count > 200)
     for line in lines.dropFirst() {
       let parts = line.components(separatedBy: "|")
-      let zone = try #require(ZoneRules.named(parts[0]))
+      let zone = try #require(TimeZoneRules.named(parts[0]))
       let schedule = try CronSchedule(parts[1], in: zone)
       let texts = parts[2].components(separatedBy: " ")
       let starts = texts.compactMap(WallTime.init(rfc3339:))
@@ -20,9 +20,9 @@ import Testing
       for (earlier, later) in zip(starts, starts.dropFirst()) {
         let eve = later.adding(seconds: -1)
         let found = [
-          schedule.next(after: earlier), schedule.latest(after: earlier, by: later),
-          schedule.latest(after: WallTime(milliseconds: 0), by: eve),
-          schedule.latest(after: earlier, by: eve),
+          schedule.nextStart(after: earlier), schedule.latestStart(after: earlier, by: later),
+          schedule.latestStart(after: WallTime(milliseconds: 0), by: eve),
+          schedule.latestStart(after: earlier, by: eve),
         ]
         #expect(found == [later, later, earlier, nil], "\(line)")
       }
@@ -37,17 +37,17 @@ import Testing
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
-      var text = Array(samples[random.below(samples.count)])
-      for _ in 0...random.below(2) {
-        let position = random.below(text.count)
-        text.replaceSubrange(position...position, with: pieces[random.below(pieces.count)])
+      var text = Array(samples[random.randomBelow(samples.count)])
+      for _ in 0...random.randomBelow(2) {
+        let position = random.randomBelow(text.count)
+        text.replaceSubrange(position...position, with: pieces[random.randomBelow(pieces.count)])
       }
       guard let schedule = try? CronSchedule(String(text)) else { continue }
       accepted += 1
-      _ = schedule.latest(after: WallTime(milliseconds: .min), by: WallTime(milliseconds: .max))
-      let time = WallTime(milliseconds: Int64(random.below(1 << 42)))
-      guard let next = schedule.next(after: time) else { continue }
-      #expect(next > time && schedule.latest(after: time, by: next) == next, "\(String(text))")
+      _ = schedule.latestStart(after: WallTime(milliseconds: .min), by: WallTime(milliseconds: .max))
+      let time = WallTime(milliseconds: Int64(random.randomBelow(1 << 42)))
+      guard let next = schedule.nextStart(after: time) else { continue }
+      #expect(next > time && schedule.latestStart(after: time, by: next) == next, "\(String(text))")
     }
     #expect(accepted > 100)
   }

@@ -111,13 +111,13 @@ import Testing
     }
   }
 
-  func plan(_ objects: [StoredObject]) -> Plan {
+  func plan(_ objects: [StoredObject]) -> ReconcilePlan {
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     return reconciler.reconcile(key, in: ClusterView(objects), context: &context)
   }
 
   /// `name:size` of every ReplicaSet that the plan resizes, in order.
-  func sizes(_ plan: Plan) -> [String] {
+  func sizes(_ plan: ReconcilePlan) -> [String] {
     plan.steps.compactMap { step in
       guard case .update(let set, let to)? = step.intents.first,
         set.objectKey?.kind == .replicaSet
@@ -126,12 +126,12 @@ import Testing
     }
   }
 
-  func written(_ plan: Plan) -> JSONValue? {
+  func written(_ plan: ReconcilePlan) -> JSONValue? {
     guard case .updateStatus(_, let to)? = plan.steps.last?.intents.first else { return nil }
     return to["status"]
   }
 
-  func condition(_ plan: Plan, _ type: String) -> JSONValue? {
+  func condition(_ plan: ReconcilePlan, _ type: String) -> JSONValue? {
     written(plan).map { RawConditions($0) }?[type]
   }
 
@@ -193,13 +193,13 @@ import Testing
     for byte in Array("{\"spec\":{}}".utf8) { hash = (hash ^ UInt32(byte)) &* 0x0100_0193 }
     let alphabet = Array("bcdfghjklmnpqrstvwxz2456789")
     let digits = String(hash).map { alphabet[Int($0.asciiValue ?? 0) % 27] }
-    #expect(TemplateHash.text(of: plain, collisions: 0) == String(digits))
+    #expect(TemplateHash.hashString(of: plain, collisions: 0) == String(digits))
     let left: JSONValue = ["a": 1, "b": ["y": [1], "x": 2], "n": nil, "l": []]
     let right: JSONValue = ["b": ["x": 2, "y": [1]], "a": 1]
     #expect(
-      TemplateHash.text(of: left, collisions: 0) == TemplateHash.text(of: right, collisions: 0))
+      TemplateHash.hashString(of: left, collisions: 0) == TemplateHash.hashString(of: right, collisions: 0))
     #expect(
-      TemplateHash.text(of: left, collisions: 1) != TemplateHash.text(of: left, collisions: 0))
+      TemplateHash.hashString(of: left, collisions: 1) != TemplateHash.hashString(of: left, collisions: 0))
     #expect(areAlike(left, right))
     let labelled = template("v1").setting(["metadata", "labels", "pod-template-hash"], "x")
     #expect(areAlike(template("v1"), labelled))
@@ -475,7 +475,7 @@ import Testing
     let set = set(
       "one", "v1", 10, revision: 1,
       [(["status", "availableReplicas"], 5), (["status", "readyReplicas"], 5)])
-    func at(_ since: Int64) -> Plan {
+    func at(_ since: Int64) -> ReconcilePlan {
       let first = plan([deployment(10), set])
       var status = written(first) ?? [:]
       status = status.setting(

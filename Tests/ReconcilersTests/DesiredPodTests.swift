@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test func `a desired pod lists the Services that have an address when it is first written`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let https: JSONValue = [["name": "https", "port": 443, "protocol": "TCP"]]
     let dns: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 53, "protocol": "UDP"]]]
     scenario.put(object("Service", "kubernetes", ["clusterIP": "10.96.0.1", "ports": https]))
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test func `many Services become a wildcard, unless the agent is of an earlier release`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let spec: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 80]]]
     let current = nodeReport().replacing("expandsServiceLinks", true)
     scenario.put(.actualNode("n1"), current)
@@ -66,13 +66,13 @@ import Testing
 
   @Test func `the RuntimeClass process is created, and a pod keeps its handler permanently`() throws
   {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     scenario.put(podObject("p", node: "n1", spec: ["runtimeClassName": "process"]))
     #expect(desiredField("runtimeHandler", &scenario) == nil)
-    for step in scenario.plan(ProcessClassReconciler(), .everything).steps {
+    for step in scenario.plan(ProcessRuntimeClassReconciler(), .everything).steps {
       try scenario.apply(step)
     }
-    #expect(scenario.plan(ProcessClassReconciler(), .everything) == .nothing)
+    #expect(scenario.plan(ProcessRuntimeClassReconciler(), .everything) == .nothing)
     #expect(desiredField("runtimeHandler", &scenario) == "process")
     scenario.remove(.object(ObjectKey(.runtimeClass, name: "process")))
     scenario.resyncAll()
@@ -80,7 +80,7 @@ import Testing
   }
 
   @Test func `a claim is added to the desired pod once it is bound to a volume of its node`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     func expect(_ message: String) {
       let problem = desiredField("claims", &scenario)?["c"]?["problem"]?.string ?? ""
       #expect(problem.hasPrefix("persistentvolumeclaim \"c\" " + message))
@@ -112,7 +112,7 @@ import Testing
   }
 
   @Test func `more claims than one transaction can compare are added in several`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let volumes = (0..<140).map {
       ["persistentVolumeClaim": ["claimName": .string("c\($0)")]] as JSONValue
     }

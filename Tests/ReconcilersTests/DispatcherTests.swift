@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Dispatching pods to nodes` {
-  private let dispatcher = Dispatcher()
+  private let dispatcher = PodDispatcher()
   private let desiredKey = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let podKey = ObjectKey(.pod, namespace: "default", name: "p")
 

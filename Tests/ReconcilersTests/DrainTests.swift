@@ -25,9 +25,9 @@ import Testing
 
   private func serving(_ options: Options, seed: UInt64) -> NodeScenario {
     var reconcilers: [any Reconciler] = [
-      Dispatcher(), DrainReconciler(), EndpointSliceReconciler(),
+      PodDispatcher(), DrainReconciler(), EndpointSliceReconciler(),
     ]
-    if options.hasNetworkReconciler { reconcilers.append(NetworkReconciler()) }
+    if options.hasNetworkReconciler { reconcilers.append(NetworkRecordReconciler()) }
     var scenario = NodeScenario(reconcilers, seed: seed)
     for number in 1...options.nodes { scenario.put(nodeObject("n\(number)")) }
     for node in options.proxies { scenario.put(.actualProxy(node), ["mode": "ipvs"]) }
@@ -90,7 +90,7 @@ import Testing
     var scenario = serving(Options(proxies: proxies), seed: 1)
     let pod = try #require(scenario.pod("p"))
     var terminating = pod.json
-    terminating.edit("status") {
+    terminating.editMember("status") {
       $0["conditions"] = [
         ["type": "Ready", "status": "False"],
         ["type": "DisruptionTarget", "status": "True", "reason": "TerminationByKubelet"],

@@ -14,7 +14,7 @@ import Testing
     _ kind: Kind, _ name: String, mayList: (Kind, String?) -> Bool
   ) throws -> Explanation {
     let subject = try #require(scene.world.store[StorageScene.key(kind, name)])
-    let evidence = try Evidence(about: subject, in: scene.world.store, mayList: mayList)
+    let evidence = try ExplanationInputs(about: subject, in: scene.world.store, mayList: mayList)
     return Explainer(
       evidence.view, elected: scene.elected, isPartial: evidence.isPartial, now: scene.world.now
     ).explain(subject)
@@ -41,7 +41,7 @@ import Testing
 
   @Test mutating func `an explanation is rejected if missing permissions would make it wrong`() {
     scene.run(WhyScene.workload(.deployment, "web"))
-    let missing = #expect(throws: Evidence.MissingPermission.self) {
+    let missing = #expect(throws: ExplanationInputs.MissingPermission.self) {
       try explain(.deployment, "web") { kind, _ in kind != .replicaSet }
     }
     #expect(missing?.kind == .replicaSet)

@@ -13,7 +13,7 @@ import Testing
 
   /// Creates a kubelet's Node, optionally with a posted status, and its Lease.
   private func scenario(posted: Bool = true) -> NodeScenario {
-    var scenario = NodeScenario([NodeLifecycle()])
+    var scenario = NodeScenario([NodeLifecycleReconciler()])
     var node = nodeObject("k1")
     if posted {
       node = node.replacing(
@@ -121,7 +121,7 @@ import Testing
   // MARK: - Nodes with a Keelson agent
 
   private func ownNode() -> NodeScenario {
-    var scenario = NodeScenario([NodeLifecycle()])
+    var scenario = NodeScenario([NodeLifecycleReconciler()])
     scenario.startAgent("n1")
     scenario.runUntilIdle()
     return scenario
@@ -131,7 +131,7 @@ import Testing
     _ scenario: inout NodeScenario, _ field: String, _ change: (inout JSONObject) -> Void
   ) throws {
     var json = try #require(scenario.node("n1")).json
-    json.edit("status") { $0.edit(field, change) }
+    json.editMember("status") { $0.editMember(field, change) }
     scenario.put(.object(json))
     scenario.runUntilIdle()
   }
@@ -156,17 +156,17 @@ import Testing
   {
     var scenario = ownNode()
     var json = try #require(scenario.node("n1")).json
-    json.edit("metadata") { meta in
-      meta.edit("labels") { $0["mine"] = "1" }
+    json.editMember("metadata") { meta in
+      meta.editMember("labels") { $0["mine"] = "1" }
       meta["annotations"] = ["note": "1"]
     }
-    json.edit("status") { status in
+    json.editMember("status") { status in
       let conditions = status["conditions"]?.array ?? []
       status["conditions"] = .array(conditions + [["type": "KernelDeadlock", "status": "False"]])
       let addresses = status["addresses"]?.array ?? []
       status["addresses"] = .array(
         addresses + [["type": "ExternalIP", "address": "192.0.2.7"]])
-      status.edit("nodeInfo") { $0["machineID"] = "m" }
+      status.editMember("nodeInfo") { $0["machineID"] = "m" }
     }
     scenario.put(.object(json))
     scenario.runUntilIdle()
@@ -176,7 +176,7 @@ import Testing
   @Test func `a Node from an earlier version gets the missing default labels`() throws {
     var scenario = ownNode()
     var json = try #require(scenario.node("n1")).json
-    json.edit("metadata") { $0["labels"] = ["kubernetes.io/os": "plan9"] }
+    json.editMember("metadata") { $0["labels"] = ["kubernetes.io/os": "plan9"] }
     scenario.put(.object(json))
     scenario.runUntilIdle()
     #expect(
@@ -187,14 +187,14 @@ import Testing
   }
 
   @Test func `every node with a Keelson agent has a Lease, which is written once`() throws {
-    var scenario = NodeScenario([NodeLifecycle(), NodeLeases()])
+    var scenario = NodeScenario([NodeLifecycleReconciler(), NodeLeaseReconciler()])
     scenario.put([
       "apiVersion": "v1", "kind": "Namespace",
       "metadata": ["name": "kube-node-lease", "uid": "leases"], "status": ["phase": "Active"],
     ])
     scenario.startAgent("n1")
     scenario.runUntilIdle()
-    let key = NodeLiveness.lease(of: "n1")
+    let key = NodeLiveness.leaseKey(of: "n1")
     let created = try #require(scenario.view[key])
     #expect(created.json["spec"] == ["holderIdentity": "n1", "leaseDurationSeconds": 10])
     #expect(created.meta.owners.first?.uid == scenario.node("n1")?.meta.uid)
@@ -203,7 +203,7 @@ import Testing
     scenario.runUntilIdle()
     #expect(scenario.committed.isEmpty)
     var json = created.json
-    json.edit("spec") { $0["renewTime"] = "2026-01-01T00:00:00.000000Z" }
+    json.editMember("spec") { $0["renewTime"] = "2026-01-01T00:00:00.000000Z" }
     scenario.put(.object(json))
     scenario.runUntilIdle()
     #expect(scenario.view[key]?.json["spec"] == created.json["spec"])

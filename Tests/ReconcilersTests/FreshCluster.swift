@@ -22,11 +22,11 @@ enum FreshCluster {
   /// Returns an object as the fixtures record it: without its instance-specific fields.
   static func normalized(_ object: StoredObject) -> JSONValue {
     var json = object.json
-    json.edit("metadata") { meta in
+    json.editMember("metadata") { meta in
       for name in ["uid", "creationTimestamp", "generation", "managedFields"] { meta[name] = nil }
     }
     if let conditions = json["status"]?["conditions"]?.array {
-      json.edit("status") { status in
+      json.editMember("status") { status in
         status["conditions"] = .array(
           conditions.map { condition in
             var condition = condition.object ?? JSONObject()

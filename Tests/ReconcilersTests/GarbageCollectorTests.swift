@@ -47,7 +47,7 @@ import Testing
   }
 
   func plan(_ object: StoredObject, _ others: [StoredObject] = [], syncedRevision: Int64 = .max)
-    -> Plan
+    -> ReconcilePlan
   {
     var view = ClusterView([object] + others)
     view.syncedRevision = syncedRevision
@@ -56,14 +56,14 @@ import Testing
     return collector.reconcile(.key(object.key), in: view, context: &context)
   }
 
-  func deletion(_ plan: Plan) -> DeleteOptions.Propagation? {
+  func deletion(_ plan: ReconcilePlan) -> DeleteOptions.Propagation? {
     guard plan.steps.count == 1, case .delete(_, let options)? = plan.steps.first?.intents.first
     else { return nil }
     return options.propagation
   }
 
   /// Returns the uids of the owners that remain after an update.
-  func owners(_ plan: Plan) -> [String]? {
+  func owners(_ plan: ReconcilePlan) -> [String]? {
     guard plan.steps.count == 1, case .update(_, let to)? = plan.steps.first?.intents.first else {
       return nil
     }

@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test func `volumes, pull secrets and later ephemeral containers are granted`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let spec: JSONValue = [
       "imagePullSecrets": [["name": "pull"]],
       "volumes": [["name": "v", "projected": ["sources": [["configMap": ["name": "files"]]]]]],
@@ -42,7 +42,7 @@ import Testing
   }
 
   @Test func `grants for more sources than fit in one Txn are all created and revoked`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let secrets = (0..<140).map { ["name": .string("s\($0)")] as JSONValue }
     scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
     scenario.runUntilIdle()
@@ -57,11 +57,11 @@ import Testing
   func `pods do not conflict on the root certificate grant, which is retained`(until: ObjectKey)
     throws
   {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     scenario.put(nodeObject("n1"))
     for name in ["p", "q"] { scenario.put(podObject(name, node: "n1", spec: usesRoots)) }
     let fromOneView = ["uid-p", "uid-q"].flatMap {
-      scenario.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: $0))).steps
+      scenario.plan(PodDispatcher(), .key(.desiredPod(node: "n1", uid: $0))).steps
     }
     for step in fromOneView { try scenario.apply(step) }
     let first = try #require(scenario.view[roots])
@@ -77,7 +77,7 @@ import Testing
 
   /// The previous release left grants that list only the newest pod, and sent no Services.
   @Test func `an older dispatcher's grants are fixed, and its desired pods are unchanged`() {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     let spec = usesRoots.replacing("imagePullSecrets", [["name": "db"]])
     let pod = podObject("p", node: "n1", spec: spec)
     let desiredKey = StoreKey.desiredPod(node: "n1", uid: "uid-p")
@@ -100,12 +100,12 @@ import Testing
   }
 
   @Test func `a replica that has not seen the newest pod cannot revoke its grant`() throws {
-    var scenario = NodeScenario([Dispatcher()])
+    var scenario = NodeScenario([PodDispatcher()])
     scenario.put(secret, ["pods": ["gone"]])
-    let late = try #require(scenario.plan(Dispatcher(), .key(secret)).steps.first)
+    let late = try #require(scenario.plan(PodDispatcher(), .key(secret)).steps.first)
     scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": [["name": "db"]]]))
     try scenario.apply(
-      scenario.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: "uid-p"))).steps[0])
+      scenario.plan(PodDispatcher(), .key(.desiredPod(node: "n1", uid: "uid-p"))).steps[0])
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(late) }
   }
 }

@@ -13,13 +13,13 @@ import Testing
     let all = Array(Int64(0)..<20)
     var random = PRNG(seed: 1)
     for _ in 0..<1000 {
-      let text = (0..<random.below(6)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
       let read = JobIndexes(stored: text, completions: 20)
-      let added = (0..<random.below(20)).map { _ in all[random.below(all.count)] }
+      let added = (0..<random.randomBelow(20)).map { _ in all[random.randomBelow(all.count)] }
       let (indexes, plain) = (read.adding(added), Set(all.filter(read.contains) + added))
       #expect(all.filter(indexes.contains) == plain.sorted() && indexes.count == plain.count)
       let missing = Array(all.filter { !plain.contains($0) }.prefix(9))
-      #expect(indexes.firstMissing(9, completions: 20) == missing)
+      #expect(indexes.firstMissingIndexes(9, completions: 20) == missing)
       #expect(JobIndexes(stored: indexes.text, completions: 20) == indexes)
     }
   }

@@ -44,7 +44,7 @@ import Testing
     var scene = BatchWorld(.job, #""backoffLimit": 2147483647"#)
     let job = try #require(scene.world.store[scene.key])
     var json = job.json
-    json.edit("status") { $0["failed"] = 2_147_483_647 }
+    json.editMember("status") { $0["failed"] = 2_147_483_647 }
     scene.world.apply(Step([.updateStatus(from: job, to: json)]))
     scene.play([.exit(1)])
     #expect(summary(scene) == "failed=2147483647 Failed:BackoffLimitExceeded")
@@ -192,7 +192,7 @@ import Testing
   @Test func `a Job adopts a matching pod, and releases one that no longer matches`() {
     var scene = BatchWorld(.job, "")
     scene.play([.mark("ownerReferences", nil)])
-    #expect(scene.pods.map { $0.meta.controller != nil && JobTracking.isTracked($0) } == [true])
+    #expect(scene.pods.map { $0.meta.controller != nil && JobTrackingFinalizer.isTracked($0) } == [true])
     scene.play([.mark("labels", nil)])
     #expect(scene.pods.filter { $0.meta.controller == nil }.map(\.meta.finalizers) == [[]])
     #expect(summary(scene) == "active=1")

@@ -44,10 +44,10 @@ import Testing
     let reconciler: any Reconciler
     var view = ClusterView()
     /// The position in the log that each collection has reached.
-    var seen: [Collection: Int] = [:]
+    var seen: [KeyCollection: Int] = [:]
     var queue: [WorkKey] = []
 
-    mutating func advance(_ collection: Collection, by count: Int, of store: ModelStore) {
+    mutating func advance(_ collection: KeyCollection, by count: Int, of store: ModelStore) {
       let from = seen[collection] ?? 0
       let end = min(store.log.count, from + count)
       for entry in store.log[from..<end] where entry.key.collection == collection {
@@ -69,7 +69,7 @@ import Testing
 
     init(seed: UInt64) {
       replicas = (0..<2).flatMap { _ in
-        [Replica(reconciler: Dispatcher()), Replica(reconciler: PodStatusReconciler())]
+        [Replica(reconciler: PodDispatcher()), Replica(reconciler: PodStatusReconciler())]
       }
       random = PRNG(seed: seed)
       context = PlanContext(now: NodeScenario.start, random: PRNG(seed: seed))
@@ -82,23 +82,23 @@ import Testing
 
     /// Applies a random change by a user, a node or the clock.
     mutating func applyRandomChange() throws {
-      let pod = key(random.below(3))
-      let node = "n\(random.below(2))"
-      switch random.below(8) {
+      let pod = key(random.randomBelow(3))
+      let node = "n\(random.randomBelow(2))"
+      switch random.randomBelow(8) {
       case 0, 1:
         guard store.view[pod] == nil else { return }
         uids += 1
         store.put(
           .object(pod),
           podObject(
-            pod.name, node: random.below(4) == 0 ? nil : node, meta: ["uid": .string("u\(uids)")]))
+            pod.name, node: random.randomBelow(4) == 0 ? nil : node, meta: ["uid": .string("u\(uids)")]))
       case 2:
         // Binds a pod that was created without a node.
         guard let object = store.view[pod], object.pod?.node == "" else { return }
         try commit(Step([.bind(pod: object, node: node)]), in: store.view, byUser: true)
       case 3:
         guard let object = store.view[pod] else { return }
-        let grace: Int64? = random.below(3) == 0 ? 0 : nil
+        let grace: Int64? = random.randomBelow(3) == 0 ? 0 : nil
         try commit(
           Step([.delete(object, DeleteOptions(gracePeriodSeconds: grace))]), in: store.view,
           byUser: true)
@@ -126,7 +126,7 @@ import Testing
         }
       }
       guard !uids.isEmpty else { return }
-      let uid = uids[random.below(uids.count)]
+      let uid = uids[random.randomBelow(uids.count)]
       let actual = StoreKey.actualPod(node: node, uid: uid)
       guard let desired = store.view[.desiredPod(node: node, uid: uid)] else {
         return store.remove(actual)
@@ -185,13 +185,13 @@ import Testing
 
     /// Lets one replica receive some changes, or reconcile a key.
     mutating func stepReplica() throws {
-      let index = random.below(replicas.count)
+      let index = random.randomBelow(replicas.count)
       let collections = replicas[index].reconciler.collections
-      if random.below(2) == 0 {
-        let collection = collections[random.below(collections.count)]
-        replicas[index].advance(collection, by: 1 + random.below(6), of: store)
+      if random.randomBelow(2) == 0 {
+        let collection = collections[random.randomBelow(collections.count)]
+        replicas[index].advance(collection, by: 1 + random.randomBelow(6), of: store)
       } else if !replicas[index].queue.isEmpty {
-        let key = replicas[index].queue.remove(at: random.below(replicas[index].queue.count))
+        let key = replicas[index].queue.remove(at: random.randomBelow(replicas[index].queue.count))
         let view = replicas[index].view
         let plan = replicas[index].reconciler.reconcile(key, in: view, context: &context)
         // As in the real component, a key with a rejected step is requeued.
@@ -231,7 +231,7 @@ import Testing
   ) throws {
     var world = World(seed: UInt64(seed))
     for _ in 0..<400 {
-      if world.random.below(4) == 0 {
+      if world.random.randomBelow(4) == 0 {
         try world.applyRandomChange()
       } else {
         try world.stepReplica()

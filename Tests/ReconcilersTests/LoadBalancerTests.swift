@@ -175,7 +175,7 @@ extension World {
       var (random, outcomeRandom) = (PRNG(seed: seed), PRNG(seed: ~seed))
       let cloud = Cloud()
       world.handleExternalCall = { call, now in
-        switch outcomeRandom.below(5) {
+        switch outcomeRandom.randomBelow(5) {
         case 0: break
         case 1: _ = cloud.perform(call)
         case 2: cloud.late.append((now.milliseconds + call.timeout.milliseconds, call))
@@ -184,9 +184,9 @@ extension World {
         return nil
       }
       for _ in 0..<12 {
-        Self.applyChange(&world, by: random.below(7))
-        world.run(steps: random.below(40))
-        cloud.pass(seconds: Int64(random.below(40)), in: &world)
+        Self.applyChange(&world, by: random.randomBelow(7))
+        world.run(steps: random.randomBelow(40))
+        cloud.pass(seconds: Int64(random.randomBelow(40)), in: &world)
       }
       world.handleExternalCall = { call, _ in cloud.perform(call) }
       for _ in 0..<3 {

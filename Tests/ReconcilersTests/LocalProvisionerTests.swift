@@ -142,7 +142,7 @@ import Testing
     var scenario = NodeScenario()
     scenario.put(Scene.podWithEphemeralVolume("p"))
     var context = scenario.context
-    let plan = EphemeralClaims().reportRejection(
+    let plan = EphemeralClaimReconciler().reportRejection(
       .badRequest("no"), of: .object(Scene.key(.pod, "p")), in: scenario.view, context: &context)
     #expect(plan.steps.first?.event?.message == "ephemeral volume v: create PVC p-v: no")
   }

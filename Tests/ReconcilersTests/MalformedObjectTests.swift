@@ -92,31 +92,31 @@ import Testing
   /// Returns a random value of any type: extreme numbers, other objects' names, deep and empty
   /// values.
   func randomValue(_ random: inout PRNG, uids: [String]) -> JSONValue? {
-    switch random.below(12) {
+    switch random.randomBelow(12) {
     case 0: nil
     case 1: .null
     case 2: .number(.max)
     case 3: .number(.min)
-    case 4: .number(Int64(random.below(5)) - 2)
+    case 4: .number(Int64(random.randomBelow(5)) - 2)
     case 5: "9223372036854775807"
     case 6:
-      ["2026-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"][random.below(3)]
-    case 7: .string(uids[random.below(uids.count)])
+      ["2026-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"][random.randomBelow(3)]
+    case 7: .string(uids[random.randomBelow(uids.count)])
     case 8: []
     case 9: [:]
-    case 10: [["uid": .string(uids[random.below(uids.count)]), "controller": true, "name": "x/y"]]
-    default: .bool(random.below(2) == 0)
+    case 10: [["uid": .string(uids[random.randomBelow(uids.count)]), "controller": true, "name": "x/y"]]
+    default: .bool(random.randomBelow(2) == 0)
     }
   }
 
   func corrupted(_ value: JSONValue, _ random: inout PRNG, uids: [String]) -> JSONValue? {
     switch value {
-    case .object(var object) where !object.isEmpty && !random.chance(Ratio(1, in: 12)):
-      let member = object.members[random.below(object.count)]
+    case .object(var object) where !object.isEmpty && !random.randomBool(Probability(1, in: 12)):
+      let member = object.members[random.randomBelow(object.count)]
       object[member.name] = corrupted(member.value, &random, uids: uids)
       return .object(object)
-    case .array(var elements) where !elements.isEmpty && !random.chance(Ratio(1, in: 8)):
-      let position = random.below(elements.count)
+    case .array(var elements) where !elements.isEmpty && !random.randomBool(Probability(1, in: 8)):
+      let position = random.randomBelow(elements.count)
       elements[position] = corrupted(elements[position], &random, uids: uids) ?? .null
       return .array(elements)
     case .null, .bool, .number, .string, .array, .object:
@@ -149,9 +149,9 @@ import Testing
     let registry = ObjectRegistry(writer: "test")
     var plans = 0
     for _ in 0..<150 {
-      let victim = objects[random.below(objects.count)]
+      let victim = objects[random.randomBelow(objects.count)]
       var json = JSONValue.object(victim.json)
-      for _ in 0...random.below(3) { json = corrupted(json, &random, uids: uids) ?? .null }
+      for _ in 0...random.randomBelow(3) { json = corrupted(json, &random, uids: uids) ?? .null }
       let new = StoredObject(
         key: victim.key, json: json.object ?? JSONObject(),
         createRevision: victim.createRevision, modRevision: victim.modRevision + 1)
@@ -165,7 +165,7 @@ import Testing
           var context = PlanContext(now: now, random: random.fork())
           var plan = reconciler.reconcile(key, in: view, context: &context)
           if let question = plan.usageRequest {
-            let most = ["c": Usage(cpuNanocores: .max, memoryBytes: .max)]
+            let most = ["c": ResourceUsage(cpuNanocores: .max, memoryBytes: .max)]
             let window = UsageWindow(end: now, length: .zero)
             let pods = uids.map { PodUsage(uid: $0, window: window, containers: most) }
             context.usage = UsageResponse(to: question, .measured(pods), received: now)
@@ -185,7 +185,7 @@ import Testing
       }
       // Most corrupted objects are restored, so that later ones are tested with valid objects
       // around them.
-      if random.chance(Ratio(7, in: 8)) { _ = view.put(victim) }
+      if random.randomBool(Probability(7, in: 8)) { _ = view.put(victim) }
     }
     #expect(plans > 500)
   }

@@ -6,7 +6,7 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Mirror pods` {
-  private var scenario = NodeScenario([Dispatcher(), PodStatusReconciler(), MirrorPods()])
+  private var scenario = NodeScenario([PodDispatcher(), PodStatusReconciler(), MirrorPodReconciler()])
 
   init() {
     scenario.startAgent("n1")
@@ -39,7 +39,7 @@ import Testing
     #expect(first.pod?.isReady == true && first.pod?.node == "n1")
     #expect(scenario.view[.desiredPod(node: "n1", uid: first.meta.uid)] == nil)
     var deleted = first.json
-    deleted.edit("metadata") { $0["deletionTimestamp"] = "2023-11-14T22:13:20Z" }
+    deleted.editMember("metadata") { $0["deletionTimestamp"] = "2023-11-14T22:13:20Z" }
     scenario.put(first.key, .object(deleted))
     scenario.runUntilIdle()
     let second = try #require(scenario.pod("web-n1"))
@@ -50,10 +50,10 @@ import Testing
   mutating func `a mirror pod is replaced by the next version's once its static pod is stopping`() {
     report("static-a-1")
     report("static-a-2")
-    #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-1")
+    #expect(scenario.pod("web-n1").flatMap(MirrorPodReconciler.staticPodUID) == "static-a-1")
     scenario.put(.actualPod(node: "n1", uid: "static-a-1"), podReport("Running", running: true))
     scenario.runUntilIdle()
-    #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-2")
+    #expect(scenario.pod("web-n1").flatMap(MirrorPodReconciler.staticPodUID) == "static-a-2")
   }
 
   @Test mutating func `no mirror pod is created if it would let the node read other objects`() {

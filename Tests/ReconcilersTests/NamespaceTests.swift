@@ -44,14 +44,14 @@ import Testing
     return .of(json)
   }
 
-  func plan(_ objects: [StoredObject], syncedRevision: Int64 = .max) -> Plan {
+  func plan(_ objects: [StoredObject], syncedRevision: Int64 = .max) -> ReconcilePlan {
     var view = ClusterView(objects)
     view.syncedRevision = syncedRevision
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     return reconciler.reconcile(.object(key), in: view, context: &context)
   }
 
-  func deleted(_ plan: Plan) -> [String] {
+  func deleted(_ plan: ReconcilePlan) -> [String] {
     plan.steps.compactMap { step in
       if case .delete(let object, _)? = step.intents.first { object.meta.name } else { nil }
     }

@@ -48,7 +48,7 @@ import Testing
     let slice = ObjectKey(.endpointSlice, namespace: "kube-system", name: "own")
     let node = ObjectKey(.node, name: "n1")
     for seed in 1...20 as ClosedRange<UInt64> {
-      var world = world(NetworkReconciler(), seed: seed)
+      var world = world(NetworkRecordReconciler(), seed: seed)
       world.create(object(node, "spec", [:]))
       world.create(object(slice, "addressType", "IPv4").setting(["ports"], [["port": 5432]]))
       for (number, owner) in zip(1..., ["db", "other", "db"]) {
@@ -75,7 +75,7 @@ import Testing
   }
 
   @Test func `stale and corrupt records are fixed, and drain keys are not modified`() {
-    var world = world(NetworkReconciler())
+    var world = world(NetworkRecordReconciler())
     world.runUntilIdle()
     let key = NetworkKey.service(ServiceName(namespace: "kube-system", name: "db"))
     let sound = world.store[.record(key)]
@@ -103,7 +103,7 @@ import Testing
     let another: JSONValue = ["addresses": [["ip": "192.0.2.3"]], "ports": [["port": 2]]]
     for (seed, reason) in zip(UInt64(1)..., reasons) {
       let collector = GarbageCollector(kinds: [.endpoints, .endpointSlice])
-      var world = world(EndpointsMirror(), NetworkReconciler(), collector, seed: seed)
+      var world = world(EndpointsMirror(), NetworkRecordReconciler(), collector, seed: seed)
       world.create(object(endpoints, "subsets", [subset, subset, another]))
       world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.1:1", "192.0.2.2:1", "192.0.2.3:2"])

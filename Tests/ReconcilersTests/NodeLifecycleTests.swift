@@ -9,7 +9,7 @@ import Testing
 @Suite struct `Node lifecycle` {
   /// Creates a cluster of responsive nodes.
   private func scenario(_ nodes: [String], seed: UInt64 = 1) -> NodeScenario {
-    var scenario = NodeScenario([NodeLifecycle(), PodStatusReconciler(), Dispatcher()], seed: seed)
+    var scenario = NodeScenario([NodeLifecycleReconciler(), PodStatusReconciler(), PodDispatcher()], seed: seed)
     for node in nodes { scenario.startAgent(node) }
     scenario.runUntilIdle()
     return scenario
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test func `no Node is created without both a heartbeat and a report`() {
-    var scenario = NodeScenario([NodeLifecycle()])
+    var scenario = NodeScenario([NodeLifecycleReconciler()])
     scenario.put(.heartbeat("n1"), [:])
     scenario.runUntilIdle()
     #expect(scenario.node("n1") == nil)
@@ -134,7 +134,7 @@ import Testing
     scenario.runUntilIdle()
     scenario.startAgent("n1")
     // The controller stops after it has marked the node as ready.
-    let plan = scenario.plan(NodeLifecycle(), .object(ObjectKey(.node, name: "n1")))
+    let plan = scenario.plan(NodeLifecycleReconciler(), .object(ObjectKey(.node, name: "n1")))
     try scenario.apply(try #require(plan.steps.first))
     #expect(scenario.node("n1")?.node?.isReady == true && !taints(scenario, "n1").isEmpty)
     scenario.advance(.seconds(100))
@@ -323,7 +323,7 @@ import Testing
     scenario.remove(.heartbeat("n1"))
     scenario.runUntilIdle()
     scenario.advance(.seconds(60))
-    let plan = scenario.plan(NodeLifecycle(), .object(NodeLifecycle.key(of: "n1")))
+    let plan = scenario.plan(NodeLifecycleReconciler(), .object(NodeLifecycleReconciler.nodeKey(of: "n1")))
     #expect(plan.steps.count == 1)
     scenario.put(.heartbeat("n1"), [:])
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(plan.steps[0]) }
@@ -433,21 +433,21 @@ import Testing
 
   @Test func `a Node that is deleted while its agent requests registration is recreated`() {
     var scenario = scenario(["n1"])
-    scenario.remove(.object(NodeLifecycle.key(of: "n1")))
+    scenario.remove(.object(NodeLifecycleReconciler.nodeKey(of: "n1")))
     scenario.runUntilIdle()
     #expect(scenario.node("n1")?.node?.isReady == true)
   }
 
   @Test func `deleting an unresponsive Node removes all its keys and pods`() throws {
     var scenario = NodeScenario([
-      NodeLifecycle(), PodStatusReconciler(), Dispatcher(), PodGarbageCollector(),
+      NodeLifecycleReconciler(), PodStatusReconciler(), PodDispatcher(), PodGarbageCollector(),
     ])
     for node in ["n1", "n2", "n3"] { scenario.startAgent(node) }
     scenario.runUntilIdle()
     run("p", on: "n1", tolerating(nil), in: &scenario)
     scenario.remove(.heartbeat("n1"))
     scenario.runUntilIdle()
-    scenario.remove(.object(NodeLifecycle.key(of: "n1")))
+    scenario.remove(.object(NodeLifecycleReconciler.nodeKey(of: "n1")))
     scenario.runUntilIdle()
     #expect(scenario.view[.actualNode("n1")] == nil && scenario.pod("p") != nil)
     #expect(scenario.requeueAfter == .seconds(40))

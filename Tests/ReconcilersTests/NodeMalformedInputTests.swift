@@ -10,7 +10,7 @@ import Testing
 /// become idle.
 @Suite struct `Malformed pods and nodes in the store` {
   private static let all: [any Reconciler] = [
-    Scheduler(), Dispatcher(), PodStatusReconciler(), NodeLifecycle(),
+    Scheduler(), PodDispatcher(), PodStatusReconciler(), NodeLifecycleReconciler(),
     PodGarbageCollector(terminatedPodsMax: 3),
   ]
 
@@ -70,14 +70,14 @@ import Testing
 
   /// Replaces or removes one random part of the value.
   private static func mutate(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
-    if random.below(4) == 0 { return randomValue(&random) }
+    if random.randomBelow(4) == 0 { return randomValue(&random) }
     switch value {
     case .object(let object) where !object.isEmpty:
-      let member = object.members[random.below(object.count)]
-      if random.below(6) == 0 { return value.replacing(member.name, nil) }
+      let member = object.members[random.randomBelow(object.count)]
+      if random.randomBelow(6) == 0 { return value.replacing(member.name, nil) }
       return value.replacing(member.name, mutate(member.value, &random))
     case .array(var elements) where !elements.isEmpty:
-      let position = random.below(elements.count)
+      let position = random.randomBelow(elements.count)
       elements[position] = mutate(elements[position], &random)
       return .array(elements)
     case .null, .bool, .number, .string, .array, .object: return randomValue(&random)
@@ -90,7 +90,7 @@ import Testing
       "99999999999999999999Ei", "-5", "1e99", [], [[]], [nil], [:], ["": ""], "True", "NoExecute",
       "0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", [["type": "Ready"], ["type": "Ready"]],
     ]
-    return values[random.below(values.count)]
+    return values[random.randomBelow(values.count)]
   }
 
   @Test(arguments: 0..<16) func `malformed objects neither crash a reconciler nor keep it busy`(
@@ -102,7 +102,7 @@ import Testing
     scenario.runUntilIdle()
     for round in 0..<12 {
       let key = ObjectKey(.pod, namespace: "default", name: "p\(round % 4)")
-      switch random.below(7) {
+      switch random.randomBelow(7) {
       case 0: scenario.put(.object(key), Self.mutate(Self.rich, &random))
       case 1: scenario.put(.object(key), Self.mutate(Self.placed(round % 4), &random))
       case 2:
@@ -115,7 +115,7 @@ import Testing
           .actualPod(node: "n1", uid: "uid-p\(round % 4)"),
           Self.mutate(podReport("Running", ready: "True", running: true), &random))
       case 5:
-        if random.below(2) == 0 {
+        if random.randomBelow(2) == 0 {
           scenario.remove(.heartbeat("n1"))
         } else {
           scenario.put(.heartbeat("n1"), Self.randomValue(&random))
@@ -126,7 +126,7 @@ import Testing
           Self.mutate(Self.placed(round % 4), &random))
       }
       scenario.runUntilIdle()
-      scenario.advance(.seconds(Int64(random.below(400))))
+      scenario.advance(.seconds(Int64(random.randomBelow(400))))
       scenario.resyncAll()
       scenario.runUntilIdle()
     }

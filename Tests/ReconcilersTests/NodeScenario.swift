@@ -55,7 +55,7 @@ struct NodeScenario {
   /// Returns the cost since the previous call.
   mutating func resetCost() -> Cost {
     defer { (view.visitCount, writtenBytes) = (Guarded(0), 0) }
-    return Cost(visits: view.visitCount?.with { $0 } ?? 0, writtenBytes: writtenBytes)
+    return Cost(visits: view.visitCount?.withLock { $0 } ?? 0, writtenBytes: writtenBytes)
   }
 
   mutating func advance(_ duration: Duration) {
@@ -95,7 +95,7 @@ struct NodeScenario {
   }
 
   /// Applies an intent as a user's command would.
-  mutating func applyAsUser(_ intent: Intent) throws {
+  mutating func applyAsUser(_ intent: WriteIntent) throws {
     try apply(Step([intent]))
   }
 
@@ -108,7 +108,7 @@ struct NodeScenario {
 
   // MARK: - Planning
 
-  func plan(_ reconciler: some Reconciler, _ key: WorkKey) -> Plan {
+  func plan(_ reconciler: some Reconciler, _ key: WorkKey) -> ReconcilePlan {
     var context = context
     return reconciler.reconcile(key, in: view, context: &context)
   }
@@ -138,7 +138,7 @@ struct NodeScenario {
         Issue.record("the reconcilers never come to rest")
         return
       }
-      let work = queue.remove(at: context.random.below(queue.count))
+      let work = queue.remove(at: context.random.randomBelow(queue.count))
       context.index = indexes[work.reconciler].take()
       let plan = reconcilers[work.reconciler].reconcile(work.key, in: view, context: &context)
       indexes[work.reconciler] = context.index.take()
@@ -166,7 +166,7 @@ struct NodeScenario {
   }
 
   private static func everything(in view: ClusterView) -> [StoredObject] {
-    let collections: [Collection] = [.objects(.node), .objects(.pod), .nodes]
+    let collections: [KeyCollection] = [.objects(.node), .objects(.pod), .nodes]
     return collections.flatMap { Array(view.objects(in: $0)) }
   }
 

@@ -6,9 +6,9 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `The index of cohorts` {
-  private func cohort(_ labels: [String: String], spec: JSONValue) -> PodClass {
+  private func cohort(_ labels: [String: String], spec: JSONValue) -> PodEquivalenceClass {
     let pod = CoreV1.Pod(value: ["metadata": ["namespace": "default"], "spec": spec])
-    return PodClass(
+    return PodEquivalenceClass(
       namespace: "default", labels: labels, interPodTerms: PodAffinityRules(pod), state: .active)
   }
 
@@ -19,33 +19,33 @@ import Testing
     ]
   }
 
-  private func randomCohort(_ random: inout PRNG) -> PodClass {
-    func value() -> String { "v\(random.below(3))" }
-    let expressions = (0..<random.below(3)).map { _ -> JSONValue in
-      let operation = ["In", "In", "NotIn", "Exists"][random.below(4)]
-      let values = operation == "Exists" ? [] : (0...random.below(2)).map { _ in value() }
+  private func randomCohort(_ random: inout PRNG) -> PodEquivalenceClass {
+    func value() -> String { "v\(random.randomBelow(3))" }
+    let expressions = (0..<random.randomBelow(3)).map { _ -> JSONValue in
+      let operation = ["In", "In", "NotIn", "Exists"][random.randomBelow(4)]
+      let values = operation == "Exists" ? [] : (0...random.randomBelow(2)).map { _ in value() }
       return [
-        "key": .string("k\(random.below(3))"), "operator": .string(operation),
+        "key": .string("k\(random.randomBelow(3))"), "operator": .string(operation),
         "values": .strings(values),
       ]
     }
     let selector: JSONValue = ["matchExpressions": .array(expressions)]
     let spread: JSONValue = ["topologyKey": "zone", "labelSelector": selector]
     let specs = [[:], avoiding(selector), ["topologySpreadConstraints": [spread]]]
-    let labels = (0..<random.below(4)).map { ("k\($0)", value()) }
-    return cohort(Dictionary(uniqueKeysWithValues: labels), spec: specs[random.below(3)])
+    let labels = (0..<random.randomBelow(4)).map { ("k\($0)", value()) }
+    return cohort(Dictionary(uniqueKeysWithValues: labels), spec: specs[random.randomBelow(3)])
   }
 
   @Test(arguments: 0..<UInt64(20)) func `the index misses no cohort that a term selects`(
     seed: UInt64
   ) {
-    func selects(_ holder: PodClass, _ other: PodClass) -> Bool {
+    func selects(_ holder: PodEquivalenceClass, _ other: PodEquivalenceClass) -> Bool {
       (holder.interPodTerms?.terms ?? []).contains {
         $0.selects(other.labels, in: "default", withLabels: [:])
       }
     }
     var random = PRNG(seed: seed)
-    var (index, present) = (PodClassIndex(), Set<PodClass>())
+    var (index, present) = (PodClassIndex(), Set<PodEquivalenceClass>())
     for _ in 0..<200 {
       let changed = randomCohort(&random)
       if present.remove(changed) == nil {

@@ -58,7 +58,7 @@ import Testing
   }
 
   @Test func `a deleted Node stays deleted, and loses its pods, until its agent restarts`() {
-    var scenario = NodeScenario([NodeLifecycle(), PodGarbageCollector()])
+    var scenario = NodeScenario([NodeLifecycleReconciler(), PodGarbageCollector()])
     scenario.startAgent("n1", nodeReport().replacing("registered", true))
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()

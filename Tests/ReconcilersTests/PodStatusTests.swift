@@ -11,7 +11,7 @@ import Testing
 
   /// Creates a pod that has been sent to its node.
   private func scenario(_ pod: JSONValue = podObject("p", node: "n1")) -> NodeScenario {
-    var scenario = NodeScenario([Dispatcher(), PodStatusReconciler()])
+    var scenario = NodeScenario([PodDispatcher(), PodStatusReconciler()])
     scenario.startAgent("n1")
     scenario.put(pod)
     scenario.runUntilIdle()
@@ -326,7 +326,7 @@ import Testing
     }
     let pod = try #require(scenario.pod("p"))
     var final = pod.json
-    final.edit("status") {
+    final.editMember("status") {
       $0["containerStatuses"] =
         report(failureCase.reported, [:])["status"]?["containerStatuses"]
     }

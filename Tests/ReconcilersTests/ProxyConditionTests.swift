@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct `The ServiceProxyReady condition` {
   @Test func `a proxy's report appears in the Node's status, and each change causes one Event`() {
-    var scenario = NodeScenario([NodeLifecycle()])
+    var scenario = NodeScenario([NodeLifecycleReconciler()])
     var report = ProxyReport(mode: "ipvs")
     func conditionField(_ name: String) -> String? {
       scenario.node("n1")?.condition("ServiceProxyReady")?[name]?.string

@@ -144,7 +144,7 @@ import Testing
   }
 
   @Test func `the system priority classes are created, and cannot be deleted`() throws {
-    var world = World([SystemClassReconciler()])
+    var world = World([SystemPriorityClassReconciler()])
     world.runUntilIdle()
     let names = ["system-cluster-critical", "system-node-critical"]
     #expect(world.store.objects(.priorityClass).map(\.meta.name) == names)

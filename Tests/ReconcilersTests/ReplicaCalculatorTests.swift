@@ -28,12 +28,12 @@ import Testing
   /// second container.
   private func outcome(
     _ members: [Member], _ metric: JSONValue = AutoscaledWorld.halfOfRequest,
-    spec: JSONValue = AutoscaledWorld.podSpec, side: Usage? = nil, current: Int64? = nil
+    spec: JSONValue = AutoscaledWorld.podSpec, side: ResourceUsage? = nil, current: Int64? = nil
   ) throws -> String {
     var usage: [PodUsage] = []
     let pods = members.enumerated().map { number, member in
       if let millicores = member.millicores {
-        var containers = ["main": Usage(cpu: Quantity(milli: millicores), memory: Quantity(200))]
+        var containers = ["main": ResourceUsage(cpu: Quantity(milli: millicores), memory: Quantity(200))]
         containers["side"] = side
         let window = UsageWindow(end: Self.ago(0), length: .seconds(10))
         usage.append(PodUsage(uid: "\(number)", window: window, containers: containers))
@@ -60,7 +60,7 @@ import Testing
       settings: AutoscalerSettings(), current: current ?? Int64(members.count), pods: pods,
       usage: .measured(usage), now: Self.ago(0))
     do throws(AutoscalerFailure) {
-      return "\(try calculator.proposal(for: ResourceMetric(.init(value: metric))).replicas)"
+      return "\(try calculator.proposeReplicas(for: ResourceMetric(.init(value: metric))).replicas)"
     } catch {
       return error.message
     }
@@ -101,7 +101,7 @@ import Testing
       ]
       return ["type": "ContainerResource", "containerResource": source]
     }
-    let side = Usage(cpu: Quantity(milli: 100), memory: .zero)
+    let side = ResourceUsage(cpu: Quantity(milli: 100), memory: .zero)
     let sidecar: JSONValue = ["name": "side", "restartPolicy": "Always"]
     let requests: JSONValue = ["requests": ["cpu": "300m"]]
     let vague = AutoscaledWorld.podSpec.setting(["initContainers"], [sidecar])

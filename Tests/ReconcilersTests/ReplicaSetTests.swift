@@ -65,7 +65,7 @@ import Testing
     return .of(json, revision: 5)
   }
 
-  func plan(_ objects: [StoredObject]) -> Plan {
+  func plan(_ objects: [StoredObject]) -> ReconcilePlan {
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     return reconciler.reconcile(
       key, in: ClusterView([Self.namespace] + objects), context: &context)
@@ -75,13 +75,13 @@ import Testing
     pod(name, node: "n1", phase: "Running", readySince: 100)
   }
 
-  func deleted(_ plan: Plan) -> [String] {
+  func deleted(_ plan: ReconcilePlan) -> [String] {
     plan.steps.compactMap { step in
       if case .delete(let pod, _)? = step.intents.first { pod.meta.name } else { nil }
     }
   }
 
-  func written(_ plan: Plan) -> JSONObject? {
+  func written(_ plan: ReconcilePlan) -> JSONObject? {
     guard case .updateStatus(_, let to)? = plan.steps.last?.intents.first else { return nil }
     return to["status"]?.object
   }

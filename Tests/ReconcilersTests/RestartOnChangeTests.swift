@@ -29,7 +29,7 @@ import Testing
       "selector": ["matchLabels": ["a": "b"]],
       "template": ["metadata": ["labels": ["a": "b"]], "spec": spec],
     ]
-    var scenario = NodeScenario([RestartOnChange()])
+    var scenario = NodeScenario([RestartOnChangeReconciler()])
     scenario.put(source("ConfigMap", "env", "1"))
     try scenario.applyAsUser(.create(.deployment, deployment))
     func restarts(_ change: JSONValue?) -> Bool {

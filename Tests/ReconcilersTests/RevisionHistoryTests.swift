@@ -6,7 +6,7 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `History of StatefulSets and DaemonSets` {
-  private let sets: [(controller: any SetController, spec: JSONValue)] = [
+  private let sets: [(controller: any RevisionedSetController, spec: JSONValue)] = [
     (StatefulSetReconciler(), ["replicas": 3, "revisionHistoryLimit": 1]),
     (DaemonSetReconciler(), ["revisionHistoryLimit": 1]),
   ]
@@ -78,7 +78,7 @@ import Testing
   }
 
   @Test func `a selector that uses a controller label does not cause endless creations`() {
-    let rows: [(any SetController, label: JSONValue, revisions: Int)] = [
+    let rows: [(any RevisionedSetController, label: JSONValue, revisions: Int)] = [
       (StatefulSetReconciler(), "controller.kubernetes.io/hash", 0),
       (DaemonSetReconciler(), "controller-revision-hash", 0),
       (DaemonSetReconciler(), "pod-template-generation", 1),

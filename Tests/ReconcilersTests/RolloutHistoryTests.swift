@@ -108,13 +108,13 @@ import Testing
     var replicas: Int64 = 8
     world.run(steps: 50)
     for round in 0..<8 {
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0:
-        replicas = Int64(random.below(15))
+        replicas = Int64(random.randomBelow(15))
         // Pods from before the user's edit may still exist after it.
         most = max(most, replicas)
         world.edit(key, ["spec", "replicas"], .number(replicas))
-      case 1: image(&world, "v\(random.below(3))")
+      case 1: image(&world, "v\(random.randomBelow(3))")
       case 2:
         if let pod = active(world.store).first, let podKey = pod.objectKey {
           world.delete(podKey)
@@ -125,7 +125,7 @@ import Testing
       world.check = { view, revision in
         #expect(active(view).count <= bound, "revision \(revision)")
       }
-      world.run(steps: random.below(80))
+      world.run(steps: random.randomBelow(80))
     }
     world.edit(key, ["spec", "paused"], false)
     world.runUntilIdle()

@@ -71,7 +71,7 @@ private struct ConfiguredDeployment {
   }
 
   func parts(of pod: StoredObject) -> [String] {
-    let sources = PodSources.allKeys(of: CoreV1.Pod(pod).spec, in: "a")
+    let sources = PodConfigSources.allSourceKeys(of: CoreV1.Pod(pod).spec, in: "a")
     let data = sources.map { world.store[$0]?.json["data"]?["key"] }
     return ([pod.json["spec"]?["containers"]?[0]?["image"]] + data).compactMap { $0?.string }
   }
@@ -108,7 +108,7 @@ private struct ConfiguredDeployment {
     #expect(app.pods(after: 1000) == [red: 3, "v2 red AAAA": 1])
     app.world.edit(ConfiguredDeployment.web, ["spec", "replicas"], 5)
     #expect(app.pods() == [red: 5, "v2 red AAAA": 2])
-    let overrideSwitch = try #require(app.world.store[Rollout.replicaOverrideSwitch])
+    let overrideSwitch = try #require(app.world.store[DeploymentRollout.replicaOverrideSwitch])
     app.world.apply(Step([.delete(overrideSwitch, DeleteOptions())]))
     #expect(app.pods() == ["v2 red AAAA": 5])
   }
@@ -250,8 +250,8 @@ private struct ConfiguredDeployment {
       """
     let template = try JSONValue(parsing: Bytes(text.replacing("#", with: "")))
     let pinned = try JSONValue(parsing: Bytes(text.replacing("#", with: "2")))
-    #expect(ConfigurationPins.resolved(.init(value: template)).value == pinned)
-    let sources = ConfigurationPins.sources(of: .init(value: template)).map(\.description)
+    #expect(ConfigurationPins.substitutingPinnedCopies(.init(value: template)).value == pinned)
+    let sources = ConfigurationPins.pinnableSources(of: .init(value: template)).map(\.description)
     #expect(sources == ["ConfigMap/c", "Secret/s", "Secret/c"])
   }
 }

@@ -44,7 +44,7 @@ import Testing
     #expect(
       profile.resources
         == .init(strategy: .mostAllocated, resources: [.init(name: "cpu", weight: 3)]))
-    #expect([50, 5000].map(profile.sampleSize) == [100, 1000])
+    #expect([50, 5000].map(profile.nodesToScoreCount) == [100, 1000])
   }
 
   @Test(arguments: [

@@ -17,16 +17,16 @@ import Testing
       (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     }
 
-    mutating func pick(_ values: JSONValue...) -> JSONValue { values[random.below(values.count)] }
+    mutating func pick(_ values: JSONValue...) -> JSONValue { values[random.randomBelow(values.count)] }
 
     mutating func changeNode(of count: Int) {
-      let name = "n\(random.below(count))"
-      guard random.below(6) > 0 else {
+      let name = "n\(random.randomBelow(count))"
+      guard random.randomBelow(6) > 0 else {
         return scenario.remove(.object(ObjectKey(.node, name: name)))
       }
       let effect = pick("NoSchedule", "PreferNoSchedule")
       let node = nodeObject(
-        name, cpu: String(1 + random.below(3)),
+        name, cpu: String(1 + random.randomBelow(3)),
         labels: ["topology.kubernetes.io/zone": pick("a", "b", "c"), "host": .string(name)],
         spec: pick([:], [:], ["unschedulable": true], ["taints": [["key": "k", "effect": effect]]]))
       let image: JSONValue = ["names": ["a:1"], "sizeBytes": 900_000_000]
@@ -34,10 +34,10 @@ import Testing
     }
 
     mutating func changePod() {
-      let name = "p\(random.below(16))"
+      let name = "p\(random.randomBelow(16))"
       guard let old = scenario.pod(name) else { return scenario.put(pod(name)) }
       let json = JSONValue.object(old.json)
-      switch random.below(5) {
+      switch random.randomBelow(5) {
       case 0: scenario.put(json.setting(["metadata", "labels"], ["app": pick("web", "db")]))
       case 1: scenario.put(json.setting(["status", "phase"], pick("Running", "Succeeded")))
       case 2: scenario.put(json.setting(["metadata", "deletionTimestamp"], "2023-11-14T22:13:20Z"))
@@ -94,8 +94,8 @@ import Testing
     var churn = Churn(seed: seed)
     var binds = 0
     for step in 0..<120 {
-      if churn.random.below(4) == 0 { churn.changeNode(of: 4) } else { churn.changePod() }
-      guard churn.random.below(2) == 0 else { continue }
+      if churn.random.randomBelow(4) == 0 { churn.changeNode(of: 4) } else { churn.changePod() }
+      guard churn.random.randomBelow(2) == 0 else { continue }
       churn.scenario.runUntilIdle()
       binds += churn.scenario.events.count { $0 == "Scheduled" }
       let kept = try #require(churn.scenario.schedulerIndex).snapshot
@@ -115,7 +115,7 @@ import Testing
     for number in 0..<60 {
       churn.changeNode(of: 20)
       let pod = podObject("p\(number)", requests: ["cpu": "300m"], meta: ["labels": ["app": "web"]])
-      let signature = PodSignature(StoredObject.of(pod))
+      let signature = PodSchedulingSignature(StoredObject.of(pod))
       let snapshot = try #require(churn.scenario.schedulerIndex).snapshot
       let filters = NodeFilters(
         requirements: signature.requirements, volumes: nil,
@@ -126,7 +126,7 @@ import Testing
         signature: signature, topology: filters.topology, profile: .init(),
         candidates: CandidateNodes(indexes: indexes, count: indexes.count), snapshot: snapshot)
       let best = try #require(
-        search.best(for: signature, filters, .init(), in: snapshot, random: &churn.random))
+        search.bestNodeIndex(for: signature, filters, .init(), in: snapshot, random: &churn.random))
       #expect(all.best.contains(best), "pod \(number)")
       churn.scenario.put(pod.setting(["spec", "nodeName"], .string(snapshot.nodes[best].name)))
     }

@@ -30,7 +30,7 @@ import Testing
     let plan = scenario.plan(scheduler, .everything)
     #expect(
       plan
-        == Plan(
+        == ReconcilePlan(
           [
             Step(
               [.bind(pod: pod, node: "n1")], guards: [.unchanged(node)],

@@ -16,7 +16,7 @@ import Testing
     var scenario = NodeScenario()
     for json in objects { scenario.put(json) }
     let (snapshot, signature) = (
-      SchedulerSnapshot(scenario.view), PodSignature(try #require(scenario.pod("p")))
+      SchedulerSnapshot(scenario.view), PodSchedulingSignature(try #require(scenario.pod("p")))
     )
     let indexes = Array(snapshot.nodes.indices)
     return NodeScores(
@@ -43,7 +43,7 @@ import Testing
       podObject("p", requests: ["cpu": "1", "memory": "4Gi"]),
     ]
     #expect(try scores(.nodeResourcesFit, objects) == [3750, 6250])
-    let most = SchedulerProfile.packing(by: ResourceScores(strategy: .mostAllocated))
+    let most = SchedulerProfile.binPacking(by: ResourceScores(strategy: .mostAllocated))
     #expect(try scores(.nodeResourcesFit, objects, by: most) == [6250, 3750])
   }
 
@@ -61,10 +61,10 @@ import Testing
     let resources = ResourceScores(
       strategy: .ratio([.init(utilization: 0, score: 0), .init(utilization: 10_000, score: 10_000)]
       ),
-      resources: [("intel.com/foo", 5), ("memory", 1), ("cpu", 3)].map(ResourceScores.Resource.init)
+      resources: [("intel.com/foo", 5), ("memory", 1), ("cpu", 3)].map(ResourceScores.WeightedResource.init)
     )
     // (5 * 75 + 50 + 3 * 37.5) / 9 and (5 * 50 + 75 + 3 * 100) / 9, which the page rounds to tens.
-    #expect(try scores(.nodeResourcesFit, objects, by: .packing(by: resources)) == [5972, 6944])
+    #expect(try scores(.nodeResourcesFit, objects, by: .binPacking(by: resources)) == [5972, 6944])
   }
 
   @Test func `BalancedAllocation subtracts half the difference of the two utilizations`() throws {
@@ -178,7 +178,7 @@ import Testing
   func `MostAllocated needs no more nodes than first-fit-decreasing`(seed: UInt64) {
     var (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     let sizes = [1, 1, 2, 2, 4, 5, 10, 16]
-    let pods = (0..<100).map { _ in (cpu: sizes[random.below(8)], memory: sizes[random.below(8)]) }
+    let pods = (0..<100).map { _ in (cpu: sizes[random.randomBelow(8)], memory: sizes[random.randomBelow(8)]) }
     for number in 0..<10 { scenario.put(nodeObject("n\(number)", cpu: "8", memory: "20Gi")) }
     for (number, pod) in pods.enumerated() {
       let requests: JSONValue = [

@@ -7,8 +7,8 @@ import Testing
 @Suite struct `Lookups by label and selector` {
   private func labels(_ random: inout PRNG, namesMax: Int) -> JSONValue {
     var labels = JSONObject()
-    for _ in 0..<random.below(namesMax + 1) {
-      labels[["a", "b", "c"][random.below(3)]] = .string(["", "1", "2", "3"][random.below(4)])
+    for _ in 0..<random.randomBelow(namesMax + 1) {
+      labels[["a", "b", "c"][random.randomBelow(3)]] = .string(["", "1", "2", "3"][random.randomBelow(4)])
     }
     return .object(labels)
   }
@@ -21,7 +21,7 @@ import Testing
     ]
     return [
       "matchLabels": labels(&random, namesMax: 2),
-      "matchExpressions": expressions[random.below(expressions.count)],
+      "matchExpressions": expressions[random.randomBelow(expressions.count)],
     ]
   }
 
@@ -30,14 +30,14 @@ import Testing
     var random = PRNG(seed: seed)
     var view = ClusterView(isFullyIndexed: seed > 1)
     for _ in 0..<400 {
-      let kind = [Kind.pod, .pod, .service, .podDisruptionBudget][random.below(4)]
+      let kind = [Kind.pod, .pod, .service, .podDisruptionBudget][random.randomBelow(4)]
       let key = ObjectKey(
-        kind, namespace: ["x", "y"][random.below(2)], name: "\(random.below(40))")
+        kind, namespace: ["x", "y"][random.randomBelow(2)], name: "\(random.randomBelow(40))")
       let json: JSONValue = [
         "metadata": ["name": .string(key.name), "labels": labels(&random, namesMax: 3)],
         "spec": ["selector": kind == .service ? labels(&random, namesMax: 2) : selector(&random)],
       ]
-      if random.below(5) == 0 {
+      if random.randomBelow(5) == 0 {
         _ = view.remove(.object(key))
       } else {
         _ = view.put(
@@ -48,7 +48,7 @@ import Testing
       let parsed = (try? LabelSelector(json: selector(&random))) ?? .nothing
       let matching = view.objects(.pod, in: "x").filter { parsed.matches($0.meta.labels) }
       #expect(view.objects(.pod, in: "x", matching: parsed) == matching)
-      #expect(view.uncontrolled(.pod, in: "x", matching: parsed) == matching)
+      #expect(view.objectsWithoutController(.pod, in: "x", matching: parsed) == matching)
 
       let own = ObjectMeta(of: json.object ?? JSONObject()).labels
       let services = view.objects(.service, in: "x").filter { service in

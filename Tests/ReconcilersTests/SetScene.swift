@@ -17,9 +17,9 @@ struct SetScene {
 
   var view = ClusterView()
   let set: StoredObject
-  private let controller: any SetController
+  private let controller: any RevisionedSetController
 
-  init(_ controller: any SetController, spec: JSONValue, pods: String) {
+  init(_ controller: any RevisionedSetController, spec: JSONValue, pods: String) {
     self.controller = controller
     set = .of(
       Self.manifest(controller.kind, spec).setting(["metadata", "uid"], "uid-s")
@@ -79,13 +79,13 @@ struct SetScene {
       "type": "Ready", "status": ["+", "!", "~"].contains(state) ? "True" : "False",
       "lastTransitionTime": state == "?" ? start : Self.time(secondsAgo: state == "!" ? 0 : 60),
     ]
-    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(slot)])).pod(
+    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(slot)])).makePod(
       named: name, of: set, labels: labels
     ).json
     pod["status"] = [
       "phase": state == "x" ? "Failed" : "Running", "startTime": start, "conditions": [ready],
     ]
-    pod.edit("metadata") { meta in
+    pod.editMember("metadata") { meta in
       meta["creationTimestamp"] = start
       if state == "~" { meta["deletionTimestamp"] = start }
     }
@@ -97,7 +97,7 @@ struct SetScene {
     _ = view.put(.of(JSONValue.object(pod.json).setting(path, value)))
   }
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     var context = PlanContext(now: Self.now, random: PRNG(seed: 1))
     return controller.plan(for: set, in: view, context: &context)
   }

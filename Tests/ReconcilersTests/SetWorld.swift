@@ -15,7 +15,7 @@ struct SetWorld {
   var world: World
   let key: ObjectKey
 
-  init(_ controller: any SetController, spec: JSONValue = [:], seed: UInt64) {
+  init(_ controller: any RevisionedSetController, spec: JSONValue = [:], seed: UInt64) {
     let kinds = [controller.kind, .controllerRevision, .persistentVolumeClaim, .pod]
     world = World([controller, GarbageCollector(kinds: kinds), StorageProtection()], seed: seed)
     world.restartsAfterEachWrite = seed == 0

@@ -8,8 +8,8 @@ import ReconcilerKit
 /// A simulated cluster with two nodes, the scheduler and the storage reconcilers.
 struct StorageScene {
   static let reconcilers: [any Reconciler] = [
-    Scheduler(), LocalClassReconciler(), VolumeBinder(), LocalProvisioner(), EphemeralClaims(),
-    StorageProtection(), AttachDetach(), NodeStorage(),
+    Scheduler(), LocalStorageClassReconciler(), VolumeBinder(), LocalProvisioner(), EphemeralClaimReconciler(),
+    StorageProtection(), AttachDetachReconciler(), NodeStorageReconciler(),
   ]
 
   var world: World
@@ -76,7 +76,7 @@ struct StorageScene {
     if forcedOutcome == nil { disks[entry.key] = bytes }
     let outcome = forcedOutcome ?? (bytes == nil ? .deleted : .ready(path: "/volumes/\(name)"))
     let key = StoreKey.actualVolume(node: node, name: name)
-    let report = outcome.report(forRevision: entry.modRevision)
+    let report = outcome.makeReport(forRevision: entry.modRevision)
     guard world.store[key]?.json != report else { return }
     world.apply(Step([.put(key, report, from: world.store[key])]))
   }

@@ -16,7 +16,7 @@ struct World {
   private(set) var actors: [ReconcilerState]
   private(set) var conflictCount = 0
   private(set) var rejections: [Rejection] = []
-  private var log: [Collection: [Change]] = [:]
+  private var log: [KeyCollection: [Change]] = [:]
   private var random: PRNG
   private let registry = ObjectRegistry(writer: "test")
   /// The response of the metrics API to every request.
@@ -37,13 +37,13 @@ struct World {
 
   struct ReconcilerState {
     let reconciler: any Reconciler
-    let collections: [Collection]
+    let collections: [KeyCollection]
     var view = ClusterView()
     /// The number of changes delivered to the view, by collection.
-    var deliveredCount: [Collection: Int] = [:]
+    var deliveredCount: [KeyCollection: Int] = [:]
     var queue: [WorkKey] = [.everything]
     /// The revisions that the view must reach before a key is reconciled again.
-    var awaitedRevisions: [WorkKey: [Collection: Int64]] = [:]
+    var awaitedRevisions: [WorkKey: [KeyCollection: Int64]] = [:]
     var timers: [(due: WallTime, key: WorkKey)] = []
     var memories: [WorkKey: any Sendable] = [:]
     var usageResponses: [WorkKey: UsageResponse] = [:]
@@ -101,7 +101,7 @@ struct World {
   mutating func stepNodes(_ nodes: Int = 3) -> Bool {
     let pods = store.objects(.pod)
     guard !pods.isEmpty else { return false }
-    let start = random.below(pods.count)
+    let start = random.randomBelow(pods.count)
     for offset in 0..<pods.count {
       let pod = pods[pods.startIndex + (start + offset) % pods.count]
       if pod.meta.isBeingDeleted {
@@ -110,7 +110,7 @@ struct World {
         return true
       }
       if pod.pod?.node.isEmpty == true {
-        let node = pod.pod?.requirements.pinnedNode ?? "n\(random.below(nodes))"
+        let node = pod.pod?.requirements.pinnedNode ?? "n\(random.randomBelow(nodes))"
         apply(Step([.bind(pod: pod, node: node)]))
         return true
       }
@@ -144,7 +144,7 @@ struct World {
 
   /// Delivers the next change of a collection to a reconciler's view. Returns false if the view is
   /// up to date.
-  private mutating func deliver(_ collection: Collection, to index: Int) -> Bool {
+  private mutating func deliver(_ collection: KeyCollection, to index: Int) -> Bool {
     let deliveredCount = actors[index].deliveredCount[collection] ?? 0
     guard let changes = log[collection], deliveredCount < changes.count else { return false }
     let change = changes[deliveredCount]
@@ -163,7 +163,7 @@ struct World {
     return true
   }
 
-  private mutating func deliver(_ collection: Collection, to index: Int, upTo revision: Int64) {
+  private mutating func deliver(_ collection: KeyCollection, to index: Int, upTo revision: Int64) {
     while let changes = log[collection],
       (actors[index].deliveredCount[collection] ?? 0) < changes.count,
       changes[actors[index].deliveredCount[collection] ?? 0].revision <= revision
@@ -178,13 +178,13 @@ struct World {
   /// nothing is left to do.
   mutating func stepReconcilers() -> Bool {
     guard !actors.isEmpty else { return false }
-    let start = random.below(actors.count)
+    let start = random.randomBelow(actors.count)
     for offset in 0..<actors.count {
       let index = (start + offset) % actors.count
       let collections = actors[index].collections
-      let first = random.below(collections.count)
+      let first = random.randomBelow(collections.count)
       // Views lag most of the time, but always catch up eventually.
-      if actors[index].queue.isEmpty || random.chance(Ratio(2, in: 3)) {
+      if actors[index].queue.isEmpty || random.randomBool(Probability(2, in: 3)) {
         for shift in 0..<collections.count
         where deliver(collections[(first + shift) % collections.count], to: index) {
           return true
@@ -199,7 +199,7 @@ struct World {
   }
 
   private mutating func reconcileNextKey(_ index: Int) {
-    let key = actors[index].queue.remove(at: random.below(actors[index].queue.count))
+    let key = actors[index].queue.remove(at: random.randomBelow(actors[index].queue.count))
     for (collection, revision) in actors[index].awaitedRevisions.removeValue(forKey: key) ?? [:] {
       deliver(collection, to: index, upTo: revision)
     }
@@ -279,7 +279,7 @@ struct World {
   }
 
   private mutating func requireRevision(
-    _ collection: Collection, _ revision: Int64, _ index: Int, _ key: WorkKey
+    _ collection: KeyCollection, _ revision: Int64, _ index: Int, _ key: WorkKey
   ) {
     actors[index].awaitedRevisions[key, default: [:]][collection] =
       max(revision, actors[index].awaitedRevisions[key]?[collection] ?? 0)
@@ -325,7 +325,7 @@ struct World {
   /// Runs until the reconcilers and the nodes have nothing left to do.
   mutating func runUntilIdle(nodes: Bool = true, stepsMax: Int = 200_000) {
     for _ in 0..<stepsMax {
-      if nodes, random.chance(Ratio(1, in: 4)), stepNodes() { continue }
+      if nodes, random.randomBool(Probability(1, in: 4)), stepNodes() { continue }
       if stepReconcilers() { continue }
       if nodes, stepNodes() { continue }
       return
@@ -336,7 +336,7 @@ struct World {
   /// Runs at most the given number of steps.
   mutating func run(steps: Int) {
     for _ in 0..<steps {
-      if random.chance(Ratio(1, in: 4)), stepNodes() { continue }
+      if random.randomBool(Probability(1, in: 4)), stepNodes() { continue }
       if !stepReconcilers() && !stepNodes() { return }
     }
   }

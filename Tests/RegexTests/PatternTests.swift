@@ -8,7 +8,7 @@ import Testing
   private func allMatches(_ pattern: String, in text: String, limit: Int = .max) throws -> [String]
   {
     let bytes = Bytes(text)
-    return try Pattern(pattern).ranges(in: bytes, limit: limit).map { bytes[$0].text }
+    return try Pattern(pattern).matchRanges(in: bytes, limit: limit).map { bytes[$0].text }
   }
 
   @Test func `parse errors and first matches agree with recorded RE2 results`() throws {
@@ -29,7 +29,7 @@ import Testing
       for sample in record[1]?.array ?? [] {
         let bytes = Bytes(try #require(sample[0]?.string))
         let expected = sample[1]?.array?.compactMap { $0.int64.map(Int.init) }
-        let range = pattern.ranges(in: bytes, limit: 1).first
+        let range = pattern.matchRanges(in: bytes, limit: 1).first
         #expect(
           range.map { [$0.lowerBound, $0.upperBound] } == expected, "\(text) in \(sample.text())")
         #expect(pattern.matches(in: bytes) == (expected != nil))
@@ -63,9 +63,9 @@ import Testing
 
   @Test func `a pattern supports Unicode script classes`() throws {
     let text = Bytes("aβγ漢д")
-    #expect(try Pattern(#"\p{Greek}+"#).ranges(in: text) == [1..<5])
-    #expect(try Pattern(#"[\p{Han}\p{Latin}]"#).ranges(in: text) == [0..<1, 5..<8])
-    #expect(try Pattern(#"\P{Cyrillic}+"#).ranges(in: text) == [0..<8])
+    #expect(try Pattern(#"\p{Greek}+"#).matchRanges(in: text) == [1..<5])
+    #expect(try Pattern(#"[\p{Han}\p{Latin}]"#).matchRanges(in: text) == [0..<1, 5..<8])
+    #expect(try Pattern(#"\P{Cyrillic}+"#).matchRanges(in: text) == [0..<8])
   }
 
   @Test func `an invalid UTF-8 byte matches as one character`() throws {

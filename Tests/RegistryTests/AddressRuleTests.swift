@@ -121,7 +121,7 @@ import Testing
       }
     let created = try cluster.create(
       kind, ["metadata": ["name": "x", "namespace": "default"], "spec": spec])
-    let update = Intent.updateStatus(from: created, to: created.with("status", status))
+    let update = WriteIntent.updateStatus(from: created, to: created.with("status", status))
     guard case .invalid(_, _, let errors)? = cluster.rejection(of: update) else {
       Issue.record("accepted")
       return

@@ -74,31 +74,31 @@ import Testing
     var cluster = ClusterHistory(seed: seed)
     var rejected = 0
     for _ in 0..<120 {
-      let name = ["a", "b", "c"][random.below(3)]
+      let name = ["a", "b", "c"][random.randomBelow(3)]
       let key = ObjectKey(.service, namespace: "default", name: name)
-      let type = ["ClusterIP", "NodePort", "LoadBalancer", "ExternalName"][random.below(4)]
-      let ports = (0..<1 + random.below(3)).map { position -> JSONValue in
+      let type = ["ClusterIP", "NodePort", "LoadBalancer", "ExternalName"][random.randomBelow(4)]
+      let ports = (0..<1 + random.randomBelow(3)).map { position -> JSONValue in
         ["name": .string("p\(position)"), "port": .number(80 + Int64(position))]
       }
       var fields: [(String, JSONValue)] = [("type", .string(type)), ("ports", .array(ports))]
       if type == "ExternalName" { fields.append(("externalName", "a.example")) }
-      if type == "LoadBalancer", random.below(2) == 0 {
+      if type == "LoadBalancer", random.randomBelow(2) == 0 {
         fields.append(("externalTrafficPolicy", "Local"))
       }
-      if random.below(6) == 0 {
-        fields.append(("clusterIP", ["None", "10.96.0.77", "10.96.0.78"][random.below(3)]))
+      if random.randomBelow(6) == 0 {
+        fields.append(("clusterIP", ["None", "10.96.0.77", "10.96.0.78"][random.randomBelow(3)]))
       }
       let manifest = service(name, fields)
-        .with("metadata.finalizers", random.below(5) == 0 ? ["a.example/f"] : [])
+        .with("metadata.finalizers", random.randomBelow(5) == 0 ? ["a.example/f"] : [])
       do {
         if let current = cluster.view[key] {
-          switch random.below(4) {
+          switch random.randomBelow(4) {
           case 0: try cluster.commit(.delete(current, DeleteOptions()))
           case 1: try cluster.commit(.update(from: current, to: manifest.members))
           default:
             var changed = JSONValue.object(current.json)
             for (field, value) in fields { changed = changed.with("spec.\(field)", value) }
-            if random.below(2) == 0 { changed = changed.with("metadata.finalizers", []) }
+            if random.randomBelow(2) == 0 { changed = changed.with("metadata.finalizers", []) }
             try cluster.commit(.update(from: current, to: changed.members))
           }
         } else {

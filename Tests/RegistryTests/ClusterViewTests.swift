@@ -19,31 +19,31 @@ import Testing
   private static let nodes = ["", "n1", "n2"]
 
   private static func randomObject(_ random: inout PRNG, revision: Int64) -> StoredObject {
-    let number = random.below(6)
-    if random.chance(Ratio(1, in: 4)) {
-      let node = nodes[1 + random.below(2)]
+    let number = random.randomBelow(6)
+    if random.randomBool(Probability(1, in: 4)) {
+      let node = nodes[1 + random.randomBelow(2)]
       let key: StoreKey =
-        random.chance(Ratio(1, in: 2))
+        random.randomBool(Probability(1, in: 2))
         ? .desiredPod(node: node, uid: "u\(number)") : .actualPod(node: node, uid: "u\(number)")
       return StoredObject(
         key: key, json: JSONObject(), createRevision: revision, modRevision: revision)
     }
-    let kind: Kind = random.chance(Ratio(1, in: 3)) ? .replicaSet : .pod
-    let namespace = namespaces[random.below(namespaces.count)]
-    let owned = owners.filter { _ in random.chance(Ratio(1, in: 2)) }
+    let kind: Kind = random.randomBool(Probability(1, in: 3)) ? .replicaSet : .pod
+    let namespace = namespaces[random.randomBelow(namespaces.count)]
+    let owned = owners.filter { _ in random.randomBool(Probability(1, in: 2)) }
     let json: JSONValue = [
       "metadata": [
         "name": .string("x\(number)"), "namespace": .string(namespace),
-        "uid": .string("uid-\(random.below(4) == 0 ? "" : "\(random.below(1000))")"),
+        "uid": .string("uid-\(random.randomBelow(4) == 0 ? "" : "\(random.randomBelow(1000))")"),
         "ownerReferences": .array(
           owned.map { uid in
             OwnerReference(
               apiVersion: "apps/v1", kind: "ReplicaSet", name: "o", uid: uid,
-              isController: random.chance(Ratio(1, in: 2))
+              isController: random.randomBool(Probability(1, in: 2))
             ).view.value
           }),
       ],
-      "spec": ["nodeName": .string(nodes[random.below(nodes.count)])],
+      "spec": ["nodeName": .string(nodes[random.randomBelow(nodes.count)])],
     ]
     return StoredObject(
       key: .object(ObjectKey(kind, namespace: namespace, name: "x\(number)")),
@@ -58,7 +58,7 @@ import Testing
     for revision in 1...400 {
       let object = Self.randomObject(&random, revision: Int64(revision))
       let bytes = object.key.bytes
-      if random.chance(Ratio(1, in: 3)) {
+      if random.randomBool(Probability(1, in: 3)) {
         #expect(view.remove(object.key) === model.objects.removeValue(forKey: bytes))
       } else {
         #expect(view.put(object) === model.objects.updateValue(object, forKey: bytes))
@@ -79,7 +79,7 @@ import Testing
         }
         #expect(same(view.objects(kind, in: namespace), isInNamespace))
         #expect(
-          same(view.uncontrolled(kind, in: namespace, matching: .everything)[...]) {
+          same(view.objectsWithoutController(kind, in: namespace, matching: .everything)[...]) {
             isInNamespace($0) && $0.meta.controller == nil
           })
       }

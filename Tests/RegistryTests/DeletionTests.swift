@@ -134,7 +134,7 @@ import Testing
     var cluster = ClusterHistory()
     let pod = try cluster.create(
       .pod, podManifest.with("metadata.finalizers", ["example.com/a"]))
-    let again = Intent.create(.pod, podManifest.members)
+    let again = WriteIntent.create(.pod, podManifest.members)
     #expect(cluster.rejection(of: again) == .alreadyExists(.pod, name: "p"))
     try cluster.commit(.delete(pod, DeleteOptions()))
     #expect(cluster.rejection(of: again) == .beingDeleted(.pod, name: "p"))

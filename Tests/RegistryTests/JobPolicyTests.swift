@@ -196,7 +196,7 @@ import Testing
       ("podFailurePolicy", ["rules": []]), ("successPolicy", ["rules": [["succeededCount": 1]]]),
       ("managedBy", Optional.none),
     ] {
-      let change = Intent.update(from: stored, to: stored.with("spec.\(field)", value))
+      let change = WriteIntent.update(from: stored, to: stored.with("spec.\(field)", value))
       guard case .invalid(_, _, let errors)? = cluster.rejection(of: change) else {
         Issue.record("\(field) was changed")
         continue

@@ -20,26 +20,26 @@ import Testing
   /// Returns the value with one part replaced, removed or duplicated.
   private static func mutated(_ value: JSONValue, _ random: inout PRNG, depth: Int = 0) -> JSONValue
   {
-    let goesDeeper = depth < 2 || random.chance(Ratio(8, in: 10))
+    let goesDeeper = depth < 2 || random.randomBool(Probability(8, in: 10))
     switch value {
     case .object(var object) where !object.isEmpty && goesDeeper:
-      let name = object.members[random.below(object.count)].name
-      if random.chance(Ratio(1, in: 12)) {
+      let name = object.members[random.randomBelow(object.count)].name
+      if random.randomBool(Probability(1, in: 12)) {
         object[name] = nil
       } else {
         object[name] = mutated(object[name] ?? nil, &random, depth: depth + 1)
       }
       return .object(object)
     case .array(var elements) where !elements.isEmpty && goesDeeper:
-      let position = random.below(elements.count)
+      let position = random.randomBelow(elements.count)
       elements[position] = mutated(elements[position], &random, depth: depth + 1)
-      if random.chance(Ratio(1, in: 4)) { elements.append(elements[position]) }
+      if random.randomBool(Probability(1, in: 4)) { elements.append(elements[position]) }
       return .array(elements)
     default:
       // Most mutations keep the type, or only the type check would be tested.
       let alike = values.filter { isAlike($0, value) }
-      if !alike.isEmpty, random.chance(Ratio(4, in: 5)) { return alike[random.below(alike.count)] }
-      return values[random.below(values.count)]
+      if !alike.isEmpty, random.randomBool(Probability(4, in: 5)) { return alike[random.randomBelow(alike.count)] }
+      return values[random.randomBelow(values.count)]
     }
   }
 
@@ -82,7 +82,7 @@ import Testing
     var accepted = 0
     for _ in 0..<150 {
       var cluster = ClusterHistory(namespaces: ["default", "v"], seed: seed)
-      let (kind, base) = objects[random.below(objects.count)]
+      let (kind, base) = objects[random.randomBelow(objects.count)]
       let object = Self.mutated(base, times: 1, &random)
       if cluster.rejection(of: .create(kind, object)) != nil { continue }
       let stored = try cluster.create(kind, .object(object))
@@ -103,14 +103,14 @@ import Testing
     var rejections = 0
     for _ in 0..<80 {
       var cluster = ClusterHistory(namespaces: ["default", "v"], seed: seed)
-      let (kind, base) = objects[random.below(objects.count)]
+      let (kind, base) = objects[random.randomBelow(objects.count)]
       guard cluster.rejection(of: .create(kind, base.members)) == nil else { continue }
       let good = try cluster.create(kind, base)
       let nonsense = StoredObject(
         key: good.key, json: Self.mutated(.object(good.json), times: 3, &random),
         createRevision: good.createRevision, modRevision: good.modRevision)
       let next = Self.mutated(.object(nonsense.json), times: 2, &random)
-      var intents: [Intent] = [
+      var intents: [WriteIntent] = [
         .update(from: nonsense, to: next), .delete(nonsense, DeleteOptions()),
         .delete(nonsense, DeleteOptions(gracePeriodSeconds: 5, propagation: .foreground)),
       ]

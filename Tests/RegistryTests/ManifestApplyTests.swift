@@ -7,7 +7,7 @@ import Testing
 
 private func read(_ text: String) throws -> [Manifest] {
   var reader = ManifestReader()
-  reader.read(Bytes(text), file: "web.yaml")
+  reader.readManifests(Bytes(text), file: "web.yaml")
   try #require(reader.problems == [] && reader.unknownKinds.isEmpty)
   return reader.manifests
 }
@@ -17,10 +17,10 @@ private struct AppliedCluster {
   var history = ClusterHistory()
 
   mutating func apply(
-    _ text: String, _ applying: ManifestApply = ManifestApply(registry: ObjectRegistry(writer: "t"))
-  ) throws -> [ManifestApply.Outcome] {
-    try ManifestApply.ordered(try read(text)).map { manifest in
-      let change = try applying.change(
+    _ text: String, _ applying: ManifestApplyPlanner = ManifestApplyPlanner(registry: ObjectRegistry(writer: "t"))
+  ) throws -> [ManifestApplyPlanner.Outcome] {
+    try ManifestApplyPlanner.sortedInApplyOrder(try read(text)).map { manifest in
+      let change = try applying.computeWrite(
         for: manifest, in: history.view, context: &history.context)
       if !change.transaction.writes.isEmpty {
         history.revision += 1
@@ -88,7 +88,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
       """
     #expect(try cluster.apply(manifest) == [.created])
-    let serverSide = ManifestApply(
+    let serverSide = ManifestApplyPlanner(
       registry: ObjectRegistry(writer: "t"), mode: .serverSide(force: false))
     _ = try cluster.apply(manifest, serverSide)
     _ = try cluster.apply(manifest.replacing(", old: bye", ""), serverSide)
@@ -122,7 +122,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
       ("apiextensions.k8s.io/v1", "CustomResourceDefinition", "x"), ("v1", "Namespace", "b"),
       ("v1", "Namespace", "a"),
     ].map { "apiVersion: \($0.0)\nkind: \($0.1)\nmetadata: {name: \($0.2)}\n" }
-    let ordered = ManifestApply.ordered(try read(text.joined(separator: "---\n")))
+    let ordered = ManifestApplyPlanner.sortedInApplyOrder(try read(text.joined(separator: "---\n")))
     #expect(
       ordered.map { "\($0.kind.name) \($0.name)" } == [
         "Namespace b", "Namespace a", "CustomResourceDefinition x", "PriorityClass c",
@@ -211,14 +211,14 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     var cluster = AppliedCluster()
     let registry = ObjectRegistry(writer: "t")
     let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: b}}"
-    let ours = ManifestApply(registry: registry, mode: .serverSide(force: false))
+    let ours = ManifestApplyPlanner(registry: registry, mode: .serverSide(force: false))
     #expect(try cluster.apply(manifest, ours) == [.appliedByServer])
     let meta = try cluster.object(.configMap, "a")["metadata"]
     #expect(meta?["annotations"] == nil)
     #expect(meta?["managedFields"]?[0]?["manager"] == "kubectl")
     #expect(meta?["managedFields"]?[0]?["operation"] == "Apply")
     let changed = manifest.replacing("a: b", "a: c")
-    let theirs = ManifestApply(
+    let theirs = ManifestApplyPlanner(
       registry: registry, mode: .serverSide(force: false), fieldManager: "ci")
     do {
       _ = try cluster.apply(changed, theirs)
@@ -230,7 +230,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
           "web.yaml:1:63: Apply failed with 1 conflict: conflict with \"kubectl\": .data.a\n")
           == true, "\(problems)")
     }
-    let forced = ManifestApply(
+    let forced = ManifestApplyPlanner(
       registry: registry, mode: .serverSide(force: true), fieldManager: "ci")
     #expect(try cluster.apply(changed, forced) == [.appliedByServer])
     #expect(try cluster.object(.configMap, "a")["data"] == ["a": "c"])
@@ -241,12 +241,12 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 @Suite struct `Error messages for invalid manifests` {
   private func problem(_ text: String) throws -> String {
     var reader = ManifestReader()
-    reader.read(Bytes(text), file: "f")
+    reader.readManifests(Bytes(text), file: "f")
     let messages = reader.problems.map(\.description) + reader.unknownKinds.map(\.description)
     if let first = messages.first { return first }
     var cluster = ClusterHistory()
-    let applying = ManifestApply(registry: cluster.registry)
-    let problems = applying.problems(
+    let applying = ManifestApplyPlanner(registry: cluster.registry)
+    let problems = applying.predictProblems(
       of: reader.manifests, in: cluster.view, context: cluster.context)
     _ = cluster.context.random.next()
     return try #require(problems.first).description
@@ -373,7 +373,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     var reader = ManifestReader()
     let monitor =
       "apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: {name: a}\n"
-    reader.read(Bytes(monitor + "---\n" + Self.head + "---\n" + monitor), file: "f")
+    reader.readManifests(Bytes(monitor + "---\n" + Self.head + "---\n" + monitor), file: "f")
     #expect(
       reader.unknownKinds.map(\.description) == [
         "f:2:1: kind: no matches for kind \"ServiceMonitor\" in version "
@@ -384,7 +384,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
   @Test func `a duplicate key causes a warning`() {
     var reader = ManifestReader()
-    reader.read(Bytes(Self.head + "data: {a: b}\ndata: {c: d}\n"), file: "f")
+    reader.readManifests(Bytes(Self.head + "data: {a: b}\ndata: {c: d}\n"), file: "f")
     #expect(reader.manifests.first?.json["data"] == ["c": "d"])
     #expect(
       reader.warnings.map(\.description) == [

@@ -9,7 +9,7 @@ private func read(
   _ text: String, namespace: String = "default", isGiven: Bool = false
 ) -> ManifestReader {
   var reader = ManifestReader(namespace: namespace, isNamespaceGiven: isGiven)
-  reader.read(Bytes(text), file: "web.yaml")
+  reader.readManifests(Bytes(text), file: "web.yaml")
   return reader
 }
 
@@ -17,7 +17,7 @@ private func context(_ seed: UInt64 = 1) -> PlanContext {
   PlanContext(now: WallTime(milliseconds: 1_770_000_000_000), random: PRNG(seed: seed))
 }
 
-private let applying = ManifestApply(registry: ObjectRegistry(writer: "test"))
+private let applying = ManifestApplyPlanner(registry: ObjectRegistry(writer: "test"))
 
 /// An in-memory cluster to which manifests are applied.
 private struct Cluster {
@@ -25,11 +25,11 @@ private struct Cluster {
   private var revision: Int64 = 10
 
   init() throws {
-    for name in ManifestApply.systemNamespaces {
+    for name in ManifestApplyPlanner.systemNamespaces {
       var context = context()
       try commit(
         applying.registry.transaction(
-          for: ManifestApply.namespaceStep(name), in: view, context: &context))
+          for: ManifestApplyPlanner.createNamespaceStep(name), in: view, context: &context))
     }
   }
 
@@ -39,14 +39,14 @@ private struct Cluster {
   }
 
   mutating func apply(
-    _ text: String, _ applying: ManifestApply = applying
-  ) throws -> [ManifestApply.Outcome] {
+    _ text: String, _ applying: ManifestApplyPlanner = applying
+  ) throws -> [ManifestApplyPlanner.Outcome] {
     let reader = read(text)
     try #require(reader.problems == [])
-    var outcomes: [ManifestApply.Outcome] = []
+    var outcomes: [ManifestApplyPlanner.Outcome] = []
     for manifest in reader.manifests {
       var context = context(UInt64(revision))
-      let change = try applying.change(for: manifest, in: view, context: &context)
+      let change = try applying.computeWrite(for: manifest, in: view, context: &context)
       if !change.transaction.writes.isEmpty { try commit(change.transaction) }
       outcomes.append(change.outcome)
     }
@@ -205,7 +205,7 @@ private func deployment(
   @Test func `the registry's rejections are reported with their lines`() throws {
     let cluster = try Cluster()
     let reader = read(deployment(replicas: "  replicas: -1\n", labels: "{app: other}"))
-    let problems = applying.problems(of: reader.manifests, in: cluster.view, context: context())
+    let problems = applying.predictProblems(of: reader.manifests, in: cluster.view, context: context())
     #expect(problems.map(\.position.line).sorted() == [6, 11])
     let texts = problems.map(\.description)
     #expect(
@@ -223,7 +223,7 @@ private func deployment(
     #expect(try cluster.apply(deployment()) == [.created])
     let created = try cluster.deployment()
     #expect(
-      created["metadata"]?["annotations"]?[ManifestApply.annotation]?.string == """
+      created["metadata"]?["annotations"]?[ManifestApplyPlanner.annotation]?.string == """
         {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"annotations":{},"name":"web",\
         "namespace":"default"},"spec":{"replicas":3,"selector":{"matchLabels":{"app":"web"}},\
         "template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"image":"nginx:1",\
@@ -288,7 +288,7 @@ private func deployment(
       metadata: {name: a, namespace: nowhere}
       spec: {containers: [{name: a, image: a}]}
       """)
-    let problems = applying.problems(of: reader.manifests, in: cluster.view, context: context())
+    let problems = applying.predictProblems(of: reader.manifests, in: cluster.view, context: context())
     #expect(problems.map(\.description) == ["web.yaml:10:1: namespaces \"nowhere\" not found"])
   }
 
@@ -297,15 +297,15 @@ private func deployment(
       "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"
         + "apiVersion: v1\nkind: Pod\nmetadata: {name: b, namespace: x}\n")
     #expect(
-      ManifestApply.keys(of: reader.manifests) == [
+      ManifestApplyPlanner.keysToRead(of: reader.manifests) == [
         ObjectKey(.pod, namespace: "default", name: "a"), ObjectKey(.namespace, name: "default"),
         ObjectKey(.namespace, name: "kube-system"),
         ObjectKey(.pod, namespace: "x", name: "b"), ObjectKey(.namespace, name: "x"),
       ])
     #expect(
-      ManifestApply.missingNamespaces(for: reader.manifests, in: ClusterView()) == ["default"])
+      ManifestApplyPlanner.missingNamespaces(for: reader.manifests, in: ClusterView()) == ["default"])
     #expect(
-      ManifestApply.missingNamespaces(for: reader.manifests, in: try Cluster().view) == [])
+      ManifestApplyPlanner.missingNamespaces(for: reader.manifests, in: try Cluster().view) == [])
   }
 
   @Test func `a last-applied annotation that is not JSON is ignored`() throws {
@@ -316,7 +316,7 @@ private func deployment(
     for junk in ["", "{", "[1]", "{\"spec\":5,\"metadata\":[]}"] {
       var json = old.json
       var meta = try #require(json["metadata"]?.object)
-      meta["annotations"] = [ManifestApply.annotation: .string(junk)]
+      meta["annotations"] = [ManifestApplyPlanner.annotation: .string(junk)]
       json["metadata"] = .object(meta)
       _ = cluster.view.put(
         StoredObject(

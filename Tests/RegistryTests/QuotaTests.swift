@@ -27,7 +27,7 @@ extension ClusterHistory {
   /// Recomputes a quota's usage, as the quota reconciler does.
   fileprivate mutating func count(_ quota: StoredObject) throws {
     let latest = try #require(current(quota))
-    guard let counted = QuotaCount.recalculated(latest, in: view) else { return }
+    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(latest, in: view) else { return }
     try commit(.updateStatus(from: latest, to: counted))
   }
 
@@ -241,7 +241,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
       .resourceQuota,
       ["metadata": ["name": "q", "namespace": "v"], "spec": ["hard": ["pods": "1"]]])
     var context = cluster.context
-    let counted = try #require(QuotaCount.recalculated(quota, in: cluster.view))
+    let counted = try #require(QuotaStatusCalculator.withRecalculatedUsage(quota, in: cluster.view))
     let count = try cluster.registry.transaction(
       for: Step([.updateStatus(from: quota, to: counted)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
@@ -388,7 +388,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
 
   @Test func `the system priority classes can be created`() throws {
     var cluster = ClusterHistory()
-    for manifest in SystemClasses.manifests {
+    for manifest in SystemPriorityClasses.manifests {
       let stored = try cluster.create(.priorityClass, .object(manifest.json))
       #expect(stored.at("value")?.int64 ?? 0 >= 2_000_000_000)
     }

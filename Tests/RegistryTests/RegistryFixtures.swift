@@ -39,7 +39,7 @@ struct ClusterHistory {
   }
 
   @discardableResult
-  mutating func commit(_ intents: Intent...) throws -> ObjectTransaction {
+  mutating func commit(_ intents: WriteIntent...) throws -> ObjectTransaction {
     try commit(Step(intents))
   }
 
@@ -53,7 +53,7 @@ struct ClusterHistory {
   func current(_ object: StoredObject) -> StoredObject? { view[object.key] }
 
   /// Returns the registry's rejection of a step, or nil if it is accepted.
-  func rejection(of intents: Intent...) -> Rejection? {
+  func rejection(of intents: WriteIntent...) -> Rejection? {
     var context = context
     do {
       _ = try registry.transaction(for: Step(intents), in: view, context: &context)

@@ -26,7 +26,7 @@ import Testing
     ("10.0.0.0/8/9", false), ("/8", false), ("10.0.0.0/", false),
   ])
   func `a CIDR is an address and a prefix length`(text: String, isNetwork: Bool) {
-    #expect(AddressSyntax.isNetwork(text) == isNetwork)
+    #expect(AddressSyntax.isCIDR(text) == isNetwork)
   }
 
   // kubelet's parsers.ParseImageName and SetDefaults_Container.

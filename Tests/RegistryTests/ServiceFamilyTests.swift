@@ -162,14 +162,14 @@ import Testing
     ]
     var accepted = 0
     for _ in 0..<150 {
-      let (name, change) = (["a", "b"][random.below(2)], changes[random.below(changes.count)])
+      let (name, change) = (["a", "b"][random.randomBelow(2)], changes[random.randomBelow(changes.count)])
       let manifest = service(change, name: name).members
-      var intents: [Intent] = [.create(.service, manifest)]
+      var intents: [WriteIntent] = [.create(.service, manifest)]
       if let old = cluster.view[ObjectKey(.service, namespace: "default", name: name)] {
-        let edit = Intent.update(from: old, to: patched(old.json, change).members)
+        let edit = WriteIntent.update(from: old, to: patched(old.json, change).members)
         intents = [edit, edit, .update(from: old, to: manifest), .delete(old, DeleteOptions())]
       }
-      let intent = intents[random.below(intents.count)]
+      let intent = intents[random.randomBelow(intents.count)]
       guard cluster.rejection(of: intent) == nil else { continue }
       try cluster.commit(intent)
       accepted += 1

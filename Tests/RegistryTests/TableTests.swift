@@ -330,10 +330,10 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
   @Test func `columns line up as kubectl's do`() {
     var table = TextTable.kubectl
     #expect(
-      table.append([["NAME", "READY", "AGE"], ["a", "1/1", "3s"]])
+      table.renderKeepingWidths([["NAME", "READY", "AGE"], ["a", "1/1", "3s"]])
         == "NAME   READY   AGE\na      1/1     3s\n")
     // Later rows keep the column widths.
-    #expect(table.append([["b", "0/1", "4s"]]) == "b      0/1     4s\n")
+    #expect(table.renderKeepingWidths([["b", "0/1", "4s"]]) == "b      0/1     4s\n")
     #expect(TextTable.kubectl.text([["A", "B"]]) == "A     B\n")
   }
 }

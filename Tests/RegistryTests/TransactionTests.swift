@@ -209,7 +209,7 @@ import Testing
     await #expect(processExitsWith: .failure) {
       let registry = ObjectRegistry(writer: "t")
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
-      let intent = Intent.create(.pod, JSONObject())
+      let intent = WriteIntent.create(.pod, JSONObject())
       _ = try registry.transaction(
         for: Step([intent, intent]), in: ClusterView(), context: &context)
     }

@@ -13,10 +13,10 @@ struct HistoryBuilder {
   }
 
   private mutating func add(
-    _ request: SimulatedRequest, _ from: Int64, _ outcome: Operation.Outcome
+    _ request: SimulatedRequest, _ from: Int64, _ outcome: ClientOperation.Outcome
   ) {
     history.operations.append(
-      Operation(client: 0, request: request, startedAt: Self.time(from), outcome: outcome))
+      ClientOperation(client: 0, request: request, startedAt: Self.time(from), outcome: outcome))
   }
 
   /// Adds a put that returned `revision`, and ran between two times in milliseconds.
@@ -227,7 +227,7 @@ struct HistoryBuilder {
   static func violations(_ runs: [(start: Int64, deliveries: [[Event]])]) -> [String] {
     var record = WatchRecord(request: request, start: runs[0].start)
     record.runs = runs.map { start, deliveries in
-      var run = WatchRecord.Run(start: start)
+      var run = WatchRecord.ContiguousDeliveries(start: start)
       run.deliveries = deliveries.map {
         WatchRecord.Delivery(at: Instant(nanoseconds: 0), events: $0)
       }
@@ -312,10 +312,10 @@ struct HistoryBuilder {
   }
 
   @Test func `members at the same revisions must have equal hashes`() {
-    var checker = StateChecker()
+    var checker = StateHashChecker()
     func add(_ member: UInt64, _ revision: Int64, _ hash: UInt32) {
       checker.add(
-        StateChecker.Sample(
+        StateHashChecker.HashSample(
           member: NodeID(member), compactRevision: 1, revision: revision, hash: hash))
     }
     add(1, 5, 77)
@@ -330,19 +330,19 @@ struct HistoryBuilder {
     // Revision n is written at second n.
     let appeared = (Int64(0)...20).map(Self.at)
     var checker = RetentionChecker(retention: .seconds(5))
-    checker.compacted(through: 4, at: Self.at(9), creationTimes: appeared)
-    checker.compacted(through: 4, at: Self.at(9), creationTimes: appeared)
-    checker.recordRequest(8)
-    checker.compacted(through: 8, at: Self.at(10), creationTimes: appeared)
+    checker.checkCompaction(through: 4, at: Self.at(9), creationTimes: appeared)
+    checker.checkCompaction(through: 4, at: Self.at(9), creationTimes: appeared)
+    checker.recordCompactionRequest(8)
+    checker.checkCompaction(through: 8, at: Self.at(10), creationTimes: appeared)
     #expect(checker.violations == [])
-    checker.compacted(through: 9, at: Self.at(13), creationTimes: appeared)
+    checker.checkCompaction(through: 9, at: Self.at(13), creationTimes: appeared)
     #expect(checker.violations.count == 1)
 
     var unlimited = RetentionChecker(retention: nil)
-    unlimited.recordRequest(3)
-    unlimited.compacted(through: 3, at: Self.at(20), creationTimes: appeared)
+    unlimited.recordCompactionRequest(3)
+    unlimited.checkCompaction(through: 3, at: Self.at(20), creationTimes: appeared)
     #expect(unlimited.violations == [])
-    unlimited.compacted(through: 4, at: Self.at(20), creationTimes: appeared)
+    unlimited.checkCompaction(through: 4, at: Self.at(20), creationTimes: appeared)
     #expect(unlimited.violations.count == 1)
   }
 
@@ -362,21 +362,21 @@ struct HistoryBuilder {
 
   @Test func `a lease lasts as long as it was granted and renewed for`() {
     var checker = LeaseChecker()
-    checker.granted(7, seconds: 5, startedAt: Self.at(0))
-    checker.renewed(7, startedAt: Self.at(4))
-    checker.observedExpired(7, at: Self.at(9))
+    checker.recordGrant(7, seconds: 5, startedAt: Self.at(0))
+    checker.recordRenewal(7, startedAt: Self.at(4))
+    checker.recordExpiry(7, at: Self.at(9))
     #expect(checker.violations == [])
-    checker.observedExpired(7, at: Self.at(8))
+    checker.recordExpiry(7, at: Self.at(8))
     #expect(checker.violations.count == 1)
   }
 
   @Test func `a revoked lease may end early, but not before the revocation was sent`() {
     var checker = LeaseChecker()
-    checker.granted(7, seconds: 5, startedAt: Self.at(0))
-    checker.revoked(7, startedAt: Self.at(2))
-    checker.observedExpired(7, at: Self.at(3))
+    checker.recordGrant(7, seconds: 5, startedAt: Self.at(0))
+    checker.recordRevocation(7, startedAt: Self.at(2))
+    checker.recordExpiry(7, at: Self.at(3))
     #expect(checker.violations == [])
-    checker.observedExpired(7, at: Self.at(1))
+    checker.recordExpiry(7, at: Self.at(1))
     #expect(checker.violations.count == 1)
   }
 

@@ -43,7 +43,7 @@ import Testing
   }
 
   private func violation(_ changes: ObservedRevision.Change...) -> String? {
-    var checker = CollectionChecker()
+    var checker = SingleChangePerCollectionChecker()
     return checker.check(
       ObservedRevision(
         revision: 9, at: Instant(nanoseconds: 0), changes: changes, view: ClusterView(),

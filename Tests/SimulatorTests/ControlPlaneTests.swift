@@ -15,30 +15,30 @@ import Testing
 
   @Test(arguments: seeds)
   func `the control plane keeps every invariant and reaches the desired state`(seed: UInt64) {
-    #expect(ControlSimulation.run(seed: seed).violations == [])
+    #expect(ControlPlaneSimulation.run(seed: seed).violations == [])
   }
 
   /// The expected final state is derived from the user's script, so runs with and without faults
   /// must both reach it. Seeds 3, 12, 14 and 36 once delayed watch streams even without faults.
   @Test(arguments: [UInt64(2), 3, 5, 9, 12, 14, 36])
   func `the control plane reaches the same state without faults`(seed: UInt64) {
-    var options = ControlSimulation.Options()
+    var options = ControlPlaneSimulation.Options()
     options.isFaultFree = true
-    let undisturbed = ControlSimulation.run(seed: seed, options: options)
+    let undisturbed = ControlPlaneSimulation.run(seed: seed, options: options)
     #expect(undisturbed.violations == [])
     #expect(undisturbed.counters.faults == 0)
   }
 
   @Test func `a seed replays exactly`() {
-    #expect(ControlSimulation.run(seed: 7) == ControlSimulation.run(seed: 7))
+    #expect(ControlPlaneSimulation.run(seed: 7) == ControlPlaneSimulation.run(seed: 7))
   }
 
   /// A simulation without faults would find no bugs.
   @Test func `the simulation injects every kind of fault`() {
-    var sum = ControlSimulation.Counters()
+    var sum = ControlPlaneSimulation.Counters()
     // Seeds 107, 115 and 123 have quotas, and in seed 5 the user compacts.
     for seed in Array(UInt64(101)...107) + [115, 123, 5] {
-      let counters = ControlSimulation.run(seed: seed).counters
+      let counters = ControlPlaneSimulation.run(seed: seed).counters
       sum.kills += counters.kills
       sum.pauses += counters.pauses
       sum.faults += counters.faults
@@ -57,7 +57,7 @@ import Testing
 
 @Suite struct `Regression seeds` {
   @Test func `a Recreate Deployment settles after it adopts a set of another size`() {
-    #expect(ControlSimulation.run(seed: 973).violations == [])
+    #expect(ControlPlaneSimulation.run(seed: 973).violations == [])
   }
 
   /// Seed 96 killed an agent on a paused machine, and with it the tick that its containers waited
@@ -67,19 +67,19 @@ import Testing
   /// reconciler after a later deletion, and was never released.
   @Test(arguments: [27, 54, 83, 96, 339, 502] as [UInt64])
   func `seeds that once failed have no violations`(seed: UInt64) {
-    #expect(ControlSimulation.run(seed: seed).violations == [])
+    #expect(ControlPlaneSimulation.run(seed: seed).violations == [])
   }
 }
 
 // The search takes minutes without optimization, so only `.ci/whole` runs it.
 #if PLANTED_BUGS && !DEBUG
   @Suite struct `A planted bug` {
-    @Test(arguments: ControlSimulation.plantedBugs)
+    @Test(arguments: ControlPlaneSimulation.plantedBugs)
     func `the general scenarios detect each planted bug`(name: String) {
-      var options = ControlSimulation.Options()
+      var options = ControlPlaneSimulation.Options()
       options.plantBug(name)
       let found = (UInt64(1)...600).contains { seed in
-        !ControlSimulation.run(seed: seed, options: options).violations.isEmpty
+        !ControlPlaneSimulation.run(seed: seed, options: options).violations.isEmpty
       }
       #expect(found, "600 seeds saw nothing wrong")
     }

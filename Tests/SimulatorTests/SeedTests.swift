@@ -15,25 +15,25 @@ import Testing
 
   @Test(arguments: seeds)
   func `the members keep every invariant`(seed: UInt64) {
-    let report = Simulation.run(seed: seed)
+    let report = StoreSimulation.run(seed: seed)
     #expect(report.violations == [])
   }
 
   /// In this seed, a peer responds to a new member's bootstrap check after that member has
   /// published its attributes.
   @Test func `a late bootstrap check response is not mistaken for a lost disk`() {
-    #expect(Simulation.run(seed: 4125).violations == [])
+    #expect(StoreSimulation.run(seed: 4125).violations == [])
   }
 
   /// A read once missed damage in a file that was mapped while its snapshot was received.
   @Test(arguments: [UInt64(1549), 2080, 2116])
   func `members detect damage to the files of a snapshot`(seed: UInt64) {
-    #expect(Simulation.run(seed: seed).violations == [])
+    #expect(StoreSimulation.run(seed: seed).violations == [])
   }
 
   @Test func `members keep every invariant while they are replaced`() {
     let rolledBack = (UInt64(1)...30).first { seed in
-      let report = Simulation.runReplacingMembers(seed: seed)
+      let report = StoreSimulation.runReplacingMembers(seed: seed)
       #expect(report.violations == [])
       return report.counters.rollbacks > 0 && report.counters.replacements > 1
     }
@@ -42,7 +42,7 @@ import Testing
 
   @Test func `a running member detects and repairs damage to its files`() {
     let seed = stride(from: UInt64(1), to: 200, by: 3).first { seed in
-      let report = Simulation.run(seed: seed)
+      let report = StoreSimulation.run(seed: seed)
       #expect(report.violations == [])
       return report.counters.damagedReads > 0 && report.counters.repairs > 0
     }
@@ -50,32 +50,32 @@ import Testing
   }
 
   @Test func `a lock has one holder at a time, and revoked permissions stay revoked`() {
-    let reports = (UInt64(1)...5).map { Simulation.runAccess(seed: $0) }
+    let reports = (UInt64(1)...5).map { StoreSimulation.runAccessScenario(seed: $0) }
     #expect(reports.flatMap(\.violations) == [])
     #expect(reports.allSatisfy { $0.counters.lockGrants > 5 && $0.counters.denials > 20 })
     #expect(reports.contains { $0.terms > 1 })
   }
 
   @Test func `a write is retried at a member that has not seen authentication enabled`() {
-    #expect(Simulation.runAccess(seed: 788).violations == [])
+    #expect(StoreSimulation.runAccessScenario(seed: 788).violations == [])
   }
 
   @Test(arguments: [UInt64(3), 7, 30])
   func `a seed replays exactly`(seed: UInt64) {
-    #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))
+    #expect(StoreSimulation.run(seed: seed) == StoreSimulation.run(seed: seed))
   }
 
   @Test func `different seeds produce different traces`() {
-    let traces = (UInt64(1)...4).map { Simulation.run(seed: $0).trace }
+    let traces = (UInt64(1)...4).map { StoreSimulation.run(seed: $0).trace }
     #expect(Set(traces).count == 4)
   }
 
   /// A simulation without faults would find no bugs.
   @Test func `the simulation injects every kind of fault`() {
-    var sum = Simulation.Counters()
+    var sum = StoreSimulation.Counters()
     var terms = 0
     for seed in UInt64(101)...115 {
-      let report = Simulation.run(seed: seed)
+      let report = StoreSimulation.run(seed: seed)
       sum.crashes += report.counters.crashes
       sum.stops += report.counters.stops
       sum.responses += report.counters.responses

@@ -10,10 +10,10 @@ import Testing
     let actions = [UserAction.wait(until: "it rains") { _ in false }]
     let checkers: [any HistoryChecker] = []
     let milestones = [
-      Milestone("a key is written") { _ in true }, Milestone("it snows") { _ in false },
+      RequiredEvent("a key is written") { _ in true }, RequiredEvent("it snows") { _ in false },
     ]
 
-    func differences(in cluster: ControlCluster) -> [String] { ["it is dry"] }
+    func differences(in cluster: SimulatedControlPlane) -> [String] { ["it is dry"] }
   }
 
   @Test(arguments: WorkloadSimulation.scenarioNames)
@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test func `a scenario reports every expectation that was not met`() {
-    let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
+    let report = ControlPlaneSimulation.run(seed: 1, options: .init()) { _, plan in
       (plan.faultTime, plan.convergenceTimeout) = (.seconds(1), .seconds(10))
       return IdleScenario()
     }

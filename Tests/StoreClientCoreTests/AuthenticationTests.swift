@@ -102,7 +102,7 @@ extension ClientCoreHarness {
     harness.step(.responded(harness.opened[0].stream, .failure(refused)))
     let second = harness.opened[0].stream
     harness.advance(.seconds(4))
-    let timeout = StoreError.timedOut(cause: refused.cause(after: nil))
+    let timeout = StoreError.timedOut(cause: refused.connectionFailureToReport(after: nil))
     #expect(harness.reports == [.responded(StoreCallID(1), .put, .failure(timeout))])
     harness.step(.responded(second, .failure(.deadline)))
     #expect(harness.methods == [.authenticate] && harness.reports.isEmpty)

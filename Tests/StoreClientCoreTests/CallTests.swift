@@ -46,7 +46,7 @@ private let id = StoreCallID(1)
   }
 
   @Test func `every endpoint is tried before the first backoff, and the backoff is bounded`() {
-    var delay = RetryDelay(endpoints: 3)
+    var delay = RetryBackoff(endpoints: 3)
     let waits = (0..<10).map { _ in delay.next() }
     #expect(waits[0...1].allSatisfy { $0 == .zero })
     #expect(waits[2] == .milliseconds(25))

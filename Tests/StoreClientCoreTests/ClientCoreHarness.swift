@@ -26,7 +26,7 @@ struct ClientCoreHarness {
   mutating func step(_ events: ClientCore.Event...) {
     effects = []
     core.step(
-      events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+      events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
   }
 
   /// Advances the time and delivers a tick.
@@ -36,7 +36,7 @@ struct ClientCoreHarness {
   }
 
   /// The calls and streams that the last step opened, with their endpoints.
-  var opened: [(stream: ClientCore.Stream, endpoint: Int)] {
+  var opened: [(stream: ClientCore.StreamID, endpoint: Int)] {
     effects.compactMap { effect in
       switch effect {
       case .call(let stream, let endpoint, _, _, _): (stream, endpoint)
@@ -70,7 +70,7 @@ struct ClientCoreHarness {
     }
   }
 
-  var cancelled: [ClientCore.Stream] {
+  var cancelled: [ClientCore.StreamID] {
     effects.compactMap { effect in
       if case .cancel(let stream) = effect { stream } else { nil }
     }

@@ -13,10 +13,10 @@ import Testing
 @Suite struct `Go-compatible formatting` {
   // Recorded: `etcdctl get -w fields`.
   @Test func `quoted strings use Go's escapes`() {
-    #expect(GoText.quoted(Bytes([0x01, 0xFF, 0x22])) == #""\x01\xff\"""#)
-    #expect(GoText.quoted("{\"x\":1}") == #""{\"x\":1}""#)
-    #expect(GoText.quoted("é\t\\\u{7F}\u{200B}\u{E000}") == #""é\t\\\x7f\u200b\ue000""#)
-    #expect(GoText.quoted("\u{1F600}\u{10FFFF}") == "\"\u{1F600}\\U0010ffff\"")
+    #expect(GoStringFormatting.quoted(Bytes([0x01, 0xFF, 0x22])) == #""\x01\xff\"""#)
+    #expect(GoStringFormatting.quoted("{\"x\":1}") == #""{\"x\":1}""#)
+    #expect(GoStringFormatting.quoted("é\t\\\u{7F}\u{200B}\u{E000}") == #""é\t\\\x7f\u200b\ue000""#)
+    #expect(GoStringFormatting.quoted("\u{1F600}\u{10FFFF}") == "\"\u{1F600}\\U0010ffff\"")
   }
 
   // Recorded: `took` of endpoint health, and Go's documentation of time.Duration.
@@ -36,13 +36,13 @@ import Testing
       (999, "999 B"), (1_000, "1.0 kB"), (1_550, "1.6 kB"), (9_949, "9.9 kB"), (10_000, "10 kB"),
     ] as [(Int64, String)])
   func `sizes have decimal units`(bytes: Int64, text: String) {
-    #expect(GoText.humanized(bytes) == text)
+    #expect(GoStringFormatting.humanReadableSize(bytes) == text)
   }
 
   @Test func `invalid numbers get strconv's error messages`() {
-    #expect(GoText.parseIntError("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
+    #expect(GoStringFormatting.parseIntErrorMessage("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
     #expect(
-      GoText.parseIntError("99999999999999999999")
+      GoStringFormatting.parseIntErrorMessage("99999999999999999999")
         == #"strconv.ParseInt: parsing "99999999999999999999": value out of range"#)
   }
 }
@@ -51,25 +51,25 @@ import Testing
   @Test func `any bytes survive conversion to an argument and back`() {
     var random = PRNG(seed: 5)
     let genuine = Array("\u{10FF80}\u{10FFFF}é\u{FFFD}".utf8)
-    #expect(ArgumentText.bytes(ArgumentText.text(Bytes(genuine))) == Bytes(genuine))
+    #expect(ArgumentEncoding.decode(ArgumentEncoding.encode(Bytes(genuine))) == Bytes(genuine))
     for _ in 0..<2_000 {
       let count = Int.random(in: 0..<12, using: &random)
       var bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &random) }
       if Bool.random(using: &random) { bytes += genuine }
-      #expect(ArgumentText.bytes(ArgumentText.text(Bytes(bytes))) == Bytes(bytes))
+      #expect(ArgumentEncoding.decode(ArgumentEncoding.encode(Bytes(bytes))) == Bytes(bytes))
     }
-    #expect(ArgumentText.text("plain é") == "plain é")
+    #expect(ArgumentEncoding.encode("plain é") == "plain é")
   }
 }
 
 @Suite struct `Transaction scripts` {
   @Test func `words are split at spaces outside quotes`() throws {
     #expect(
-      try ScriptWords.split(#"  put "x y" "a\"b\x41" 's q'  plain"mid "#)
+      try ScriptTokenizer.split(#"  put "x y" "a\"b\x41" 's q'  plain"mid "#)
         == ["put", "x y", "a\"bA", "s q", "plain\"mid"])
-    #expect(try ScriptWords.split("") == [])
-    #expect(try ScriptWords.split(#"get """#) == ["get", ""])
-    #expect(throws: CommandFailure.self) { try ScriptWords.split(#"put "\q" 1"#) }
+    #expect(try ScriptTokenizer.split("") == [])
+    #expect(try ScriptTokenizer.split(#"get """#) == ["get", ""])
+    #expect(throws: CommandFailure.self) { try ScriptTokenizer.split(#"put "\q" 1"#) }
   }
 
   @Test func `a script ends with its third empty line`() throws {
@@ -168,7 +168,7 @@ private final class RecordedConsole: Sendable {
         configurations.withLock { $0.append(configuration) }
         do throws(EndpointError) {
           return members.client(
-            try StoreEndpoint.list(configuration.endpoints), options: configuration.options,
+            try StoreEndpoint.parseList(configuration.endpoints), options: configuration.options,
             credentials: configuration.credentials, loop: loop)
         } catch {
           throw .endpoint(error)
@@ -239,14 +239,14 @@ private final class RecordedConsole: Sendable {
 
   @Test func `flags before the subcommand are moved after it`() {
     #expect(
-      StoreCommand.subcommandFirst(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
+      StoreCommand.movingFlagsAfterSubcommand(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
         == ["lease", "list", "--endpoints", "x:1", "--hex", "-w=json", "a"])
-    #expect(StoreCommand.subcommandFirst(["get", "-w", "json"]) == ["get", "-w", "json"])
+    #expect(StoreCommand.movingFlagsAfterSubcommand(["get", "-w", "json"]) == ["get", "-w", "json"])
     #expect(
-      StoreCommand.subcommandFirst(["-w", "table", "endpoint", "--cluster", "status"])
+      StoreCommand.movingFlagsAfterSubcommand(["-w", "table", "endpoint", "--cluster", "status"])
         == ["endpoint", "status", "-w", "table", "--cluster"])
-    #expect(StoreCommand.subcommandFirst(["--help"]) == ["--help"])
-    #expect(StoreCommand.subcommandFirst(["--cert"]) == ["--cert"])
+    #expect(StoreCommand.movingFlagsAfterSubcommand(["--help"]) == ["--help"])
+    #expect(StoreCommand.movingFlagsAfterSubcommand(["--cert"]) == ["--cert"])
   }
 
   @Test func `every subcommand lists its flags in its help`() throws {
@@ -352,9 +352,9 @@ private final class RecordedConsole: Sendable {
 
   @Test func `the state directory is KEELSON_DIR, or else root's or the user's default`() {
     let home = ["HOME": "/home/u"]
-    #expect(ClientFile.path(environment: home, isRoot: false) == "/home/u/.keelson/client.json")
-    #expect(ClientFile.path(environment: home, isRoot: true) == "/var/lib/keelson/client.json")
+    #expect(ClientConfigurationFile.path(environment: home, isRoot: false) == "/home/u/.keelson/client.json")
+    #expect(ClientConfigurationFile.path(environment: home, isRoot: true) == "/var/lib/keelson/client.json")
     let named = ["HOME": "/home/u", "KEELSON_DIR": "/x"]
-    #expect(ClientFile.path(environment: named, isRoot: true) == "/x/client.json")
+    #expect(ClientConfigurationFile.path(environment: named, isRoot: true) == "/x/client.json")
   }
 }

@@ -121,13 +121,13 @@ import Testing
 
 @Suite struct `The local store` {
   private func find(listening ports: [UInt16], hasFile: Bool = false, directory: String = "")
-    throws -> LocalStore
+    throws -> LocalStoreFinder
   {
     let file = Bytes(#"{"endpoints":["https://127.0.0.1:7"]}"#)
-    let host = LocalStore.Host(
+    let host = LocalStoreFinder.HostEnvironment(
       environment: ["HOME": "/h", "KEELSON_DIR": directory], isRoot: false,
       readFile: { _ in hasFile ? file : nil }, isListening: { ports.contains($0) })
-    return try LocalStore(on: host, timeout: .zero)
+    return try LocalStoreFinder(on: host, timeout: .zero)
   }
 
   @Test func `port 2379 is used only if there is no sign of another store`() throws {

@@ -91,7 +91,7 @@ private final class ScriptedConnection: MemberConnection {
     return stream
   }
 
-  func open(
+  func openStream(
     _ method: MethodPath, _ first: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {

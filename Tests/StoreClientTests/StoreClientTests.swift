@@ -11,7 +11,7 @@ import Testing
 private let endpoint = "a:1"
 
 private func client(_ members: ScriptedMembers, _ loop: EventLoop) throws -> StoreClient {
-  members.client(try StoreEndpoint.list([endpoint]), loop: loop)
+  members.client(try StoreEndpoint.parseList([endpoint]), loop: loop)
 }
 
 private func created(_ revision: Int64) -> Bytes {
@@ -121,7 +121,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     }
     let members = ScriptedMembers([endpoint: .init(calls: responses)])
     var events: [StoreEvent] = []
-    let caller = StoreCaller(client: try client(members, loop)) { events.append($0) }
+    let caller = StoreEffectExecutor(client: try client(members, loop)) { events.append($0) }
     caller.perform(.call(StoreCallID(1), range))
     caller.perform(.call(StoreCallID(2), range))
     #expect(events.isEmpty)

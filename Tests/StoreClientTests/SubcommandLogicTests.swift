@@ -14,7 +14,7 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
 
 @Suite struct `Observing an election` {
   @Test func `only a new leader or a new value of the leader is reported`() {
-    var view = ElectionView()
+    var view = ElectionCandidates()
     #expect(view.replace(with: []) == nil)
     let changes = view.apply([
       put("e/b", created: 2, at: 2), put("e/a", created: 3, at: 3), put("e/a", created: 3, at: 4),
@@ -24,15 +24,15 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
   }
 
   @Test func `a candidate that is deleted together with the leader never leads`() {
-    var view = ElectionView()
+    var view = ElectionCandidates()
     _ = view.apply([put("e/a", created: 2, at: 2), put("e/b", created: 3, at: 3)])
     #expect(view.apply([delete("e/a", at: 4), delete("e/b", at: 4)]).isEmpty)
   }
 }
 
 @Suite struct `Mirroring` {
-  private func plan(_ arguments: String...) throws -> MirrorPlan {
-    try MirrorPlan(StoreCommand.makeMirror.flags.parse(arguments))
+  private func plan(_ arguments: String...) throws -> MirrorTransactionBuilder {
+    try MirrorTransactionBuilder(StoreCommand.makeMirror.flags.parse(arguments))
   }
 
   @Test func `each revision is one transaction, unless it has too many operations`() throws {
@@ -73,9 +73,9 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
 
   // The limits and the wording are those of `etcdctl check perf`.
   @Test func `a slow request or an error fails the performance check`() {
-    var statistics = WriteLoad.Statistics()
+    var statistics = WriteLoadGenerator.Statistics()
     statistics.elapsedSeconds = 1
-    for seconds in [0.01, 0.03] { statistics.add(seconds: seconds) }
+    for seconds in [0.01, 0.03] { statistics.recordLatency(seconds: seconds) }
     #expect(
       statistics.report(expectedRate: 2).lines == [
         "PASS: Throughput is 2 writes/s", "PASS: Slowest request took 0.030000s",
@@ -85,7 +85,7 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
     var failed = statistics
     failed.errors["timeout"] = 1
     #expect(!failed.report(expectedRate: 2).hasPassed)
-    statistics.add(seconds: 0.6)
+    statistics.recordLatency(seconds: 0.6)
     #expect(!statistics.report(expectedRate: 2).hasPassed)
   }
 }

@@ -154,7 +154,7 @@ extension TestCluster {
 
   /// Sends a call and waits for its status.
   func status(
-    _ method: Method, _ request: some ProtobufMessage, at id: NodeID? = nil,
+    _ method: RPCMethod, _ request: some ProtobufMessage, at id: NodeID? = nil,
     as identity: ClientIdentity? = nil
   ) -> EtcdStatus? {
     let origin = send(id ?? ids[0], method, request, as: identity)

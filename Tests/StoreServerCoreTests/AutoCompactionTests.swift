@@ -7,7 +7,7 @@ import Testing
 
 /// Drives an `AutoCompaction` with ticks, without a member.
 private struct CompactionDriver {
-  var compaction: AutoCompaction
+  var compaction: AutoCompactor
   var now: Duration = .zero
   var revision: Int64 = 1
   var compacted: Int64 = 0
@@ -31,16 +31,16 @@ private struct CompactionDriver {
   static let start = Instant(nanoseconds: 77_000_000_123)
 
   init(_ policy: AutoCompactionPolicy) {
-    compaction = AutoCompaction(policy, at: Self.start)
+    compaction = AutoCompactor(policy, at: Self.start)
   }
 
   /// Ticks up to and including `end`, with `writes` writes per tick.
   mutating func run(until end: Duration, tick: Duration, writes: Int64 = 1) {
     while now + tick <= end {
       now += tick
-      let due = compaction.dueRevision(
+      let due = compaction.revisionToCompact(
         at: Self.start + now,
-        AutoCompaction.Status(
+        AutoCompactor.Status(
           revision: revision, compactRevision: compacted, mayCompact: mayCompact))
       if let due {
         proposals.append(Proposal(now, due))
@@ -147,25 +147,25 @@ private struct CompactionDriver {
   @Test func `a revision's age is never overestimated, for any timing of ticks`() {
     var random = PRNG(seed: 17)
     for retention in [Duration.milliseconds(1), .milliseconds(300), .seconds(7), .seconds(9000)] {
-      var compaction = AutoCompaction(.periodic(retention: retention), at: CompactionDriver.start)
+      var compaction = AutoCompactor(.periodic(retention: retention), at: CompactionDriver.start)
       var now = Duration.zero
       var revision: Int64 = 1
       var compacted: Int64 = 0
       // The time at which each revision first existed.
       var times: [Duration] = [.zero, .zero]
       for _ in 0..<20_000 {
-        now += .nanoseconds(retention.nanoseconds / Int64(1 + random.below(40)))
-        let written = Int64(random.below(3))
+        now += .nanoseconds(retention.nanoseconds / Int64(1 + random.randomBelow(40)))
+        let written = Int64(random.randomBelow(3))
         revision += written
         for _ in 0..<written { times.append(now) }
-        let situation = AutoCompaction.Status(
-          revision: revision, compactRevision: compacted, mayCompact: random.below(4) > 0)
-        guard let due = compaction.dueRevision(at: CompactionDriver.start + now, situation) else {
+        let situation = AutoCompactor.Status(
+          revision: revision, compactRevision: compacted, mayCompact: random.randomBelow(4) > 0)
+        guard let due = compaction.revisionToCompact(at: CompactionDriver.start + now, situation) else {
           continue
         }
         #expect(now - times[Int(due)] >= retention)
         #expect(due > compacted)
-        if random.below(3) > 0 { compacted = due }
+        if random.randomBelow(3) > 0 { compacted = due }
       }
       #expect(compacted > 10_000)
     }
@@ -180,10 +180,10 @@ private struct CompactionDriver {
 
   @Test func `a retention of zero traps`() async {
     await #expect(processExitsWith: .failure) {
-      _ = AutoCompaction(.periodic(retention: .zero), at: Instant(nanoseconds: 0))
+      _ = AutoCompactor(.periodic(retention: .zero), at: Instant(nanoseconds: 0))
     }
     await #expect(processExitsWith: .failure) {
-      _ = AutoCompaction(.revisions(0), at: Instant(nanoseconds: 0))
+      _ = AutoCompactor(.revisions(0), at: Instant(nanoseconds: 0))
     }
   }
 }

@@ -145,25 +145,25 @@ import Testing
 }
 
 @Suite struct `The applied mark` {
-  private let older = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
-  private let newer = AppliedMark(EntryID(term: Term(3), index: LogIndex(10)))
+  private let older = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(9)))
+  private let newer = AppliedEntryMark(EntryID(term: Term(3), index: LogIndex(10)))
 
   @Test func `the later of the two slots is used`() {
-    #expect(AppliedMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
-    #expect(AppliedMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
+    #expect(AppliedEntryMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
+    #expect(AppliedEntryMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
   }
 
   @Test func `the other slot is used if a kill interrupted a write`() {
-    for cut in 0..<AppliedMark.slotBytes {
+    for cut in 0..<AppliedEntryMark.slotBytes {
       let torn = newer.encoded.array.prefix(cut) + older.encoded.array.dropFirst(cut)
-      let found = AppliedMark.latest(in: Bytes(older.encoded.array + torn))
+      let found = AppliedEntryMark.latest(in: Bytes(older.encoded.array + torn))
       #expect(found == older || found == newer)
     }
   }
 
   @Test func `a new, empty or damaged file has no mark`() {
-    #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
-    #expect(AppliedMark.latest(in: Bytes()) == nil)
-    #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)
+    #expect(AppliedEntryMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
+    #expect(AppliedEntryMark.latest(in: Bytes()) == nil)
+    #expect(AppliedEntryMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)
   }
 }

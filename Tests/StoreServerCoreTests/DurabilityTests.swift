@@ -49,16 +49,16 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     for round in 0..<6 {
       var sent: [(origin: RequestOrigin, key: Bytes, value: Bytes)] = []
       for number in 0..<40 {
-        let key = Bytes("k\(random.below(60))-\(round)-\(number)")
-        let value = Bytes([UInt8](repeating: UInt8(number), count: random.below(900)))
-        let id = cluster.ids[random.below(3)]
+        let key = Bytes("k\(random.randomBelow(60))-\(round)-\(number)")
+        let value = Bytes([UInt8](repeating: UInt8(number), count: random.randomBelow(900)))
+        let id = cluster.ids[random.randomBelow(3)]
         sent.append((cluster.send(id, .put, PutRequest(key: key, value: value)), key, value))
-        if random.chance(Ratio(1, in: 2)) { cluster.settle() }
+        if random.randomBool(Probability(1, in: 2)) { cluster.settle() }
       }
-      let victim = cluster.ids[random.below(3)]
+      let victim = cluster.ids[random.randomBelow(3)]
       try cluster.kill(victim, losingPower: &random)
       cluster.settle()
-      cluster.advance(.seconds(random.below(3)))
+      cluster.advance(.seconds(random.randomBelow(3)))
       for write in sent where cluster.responses[write.origin]?.end == .ok {
         acknowledged[write.key] = write.value
       }
@@ -120,7 +120,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       )
       for (segment, file) in node.member?.mappableSegments ?? [] {
         let bytes = try node.disk.read(file, offset: 0, count: 1 << 20)
-        let isTaken = node.member?.map(segment, to: MappedCopy(bytes))
+        let isTaken = node.member?.mapSegment(segment, to: MappedCopy(bytes))
         #expect(isTaken == true)
         mapped += 1
       }

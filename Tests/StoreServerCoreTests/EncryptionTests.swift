@@ -27,7 +27,7 @@ private struct ToyKey: EncryptionKey {
   /// Returns a stopped member that has the secret in segments, in its manifest and in its log.
   private func stopped(under key: ToyKey?) throws -> (TestCluster, TestNode) {
     let cluster = try TestCluster(1) { configuration in
-      configuration.encryption = Encryption(current: key)
+      configuration.encryption = EncryptionAtRest(current: key)
       configuration.keySpace.segmentBytes = 1024
       configuration.limits.checkpointLogBytes = 16 << 10
     }
@@ -59,7 +59,7 @@ private struct ToyKey: EncryptionKey {
     for operations in 0... {
       let (cluster, node) = try stopped(under: Self.keys[from])
       #expect(keysInUse(node) == [UInt64(from)])
-      node.configuration.encryption = Encryption(
+      node.configuration.encryption = EncryptionAtRest(
         current: Self.keys[to], previous: Self.keys.compactMap { $0 })
       node.disk.operationsLeft = operations
       let isDone = (try? cluster.start(cluster.ids[0])) != nil
@@ -67,7 +67,7 @@ private struct ToyKey: EncryptionKey {
       node.disk.operationsLeft = nil
       try cluster.kill(cluster.ids[0], losingPower: &random)
       // After a successful start, the previous keys are no longer needed.
-      if isDone { node.configuration.encryption = Encryption(current: Self.keys[to]) }
+      if isDone { node.configuration.encryption = EncryptionAtRest(current: Self.keys[to]) }
       try cluster.start(cluster.ids[0])
       #expect(keysInUse(node) == [UInt64(to)], "after \(operations) operations")
       try expectAllKeys(cluster)
@@ -79,7 +79,7 @@ private struct ToyKey: EncryptionKey {
     let (cluster, node) = try stopped(under: ToyKey(name: 1))
     let before = node.disk.contents
     for key in [nil, ToyKey(name: 2)] {
-      node.configuration.encryption = Encryption(current: key)
+      node.configuration.encryption = EncryptionAtRest(current: key)
       #expect(throws: MemberError.keyMissing(file: "checkpoint/manifest", key: 1)) {
         try cluster.start(cluster.ids[0])
       }
@@ -90,7 +90,7 @@ private struct ToyKey: EncryptionKey {
   @Test func `a member installs a snapshot from members with other keys`() throws {
     var number = 0
     let cluster = try TestCluster { configuration in
-      configuration.encryption = Encryption(current: Self.keys[number])
+      configuration.encryption = EncryptionAtRest(current: Self.keys[number])
       (configuration.keySpace.segmentBytes, configuration.limits.checkpointLogBytes) = (1024, 4096)
       (configuration.logTailBytesMax, configuration.logCatchUpBytesMax) = (0, 0)
       number += 1

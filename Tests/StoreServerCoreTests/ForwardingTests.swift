@@ -134,7 +134,7 @@ import WAL
     var pending = PendingWrites(firstNumber: 7)
     let number = pending.add(.system, deadline: Instant(nanoseconds: 1))
     pending.setSent(put("a", of: NodeID(1), number: number), in: Term(1))
-    pending.forgetSent()
+    pending.disableResending()
     let lost = pending.reclaimLost(before: Term(9))
     #expect(lost.isEmpty)
     #expect(pending.contains(number))

@@ -32,13 +32,13 @@ import Testing
   }
 
   private func range(_ json: String) throws -> RangeRequest {
-    try RangeRequest(decoding: route("/v3/kv/range").messages(in: Bytes(json))[0])
+    try RangeRequest(decoding: route("/v3/kv/range").decodeMessages(in: Bytes(json))[0])
   }
 
   private func failure(_ json: Bytes, at path: String) throws -> GatewayRequestError? {
     let route = try route(path)
     return #expect(throws: GatewayRequestError.self, "\(json.prefix(80))") {
-      try route.messages(in: json)
+      try route.decodeMessages(in: json)
     }
   }
 
@@ -59,7 +59,7 @@ import Testing
 
   @Test func `requests are converted to the same bytes as by Google's library`() throws {
     for call in try recordedCalls() {
-      var messages = try call.route.messages(in: call.jsonRequest)
+      var messages = try call.route.decodeMessages(in: call.jsonRequest)
       // Google's library packs the filters of a watch.
       if call.route.method == .watch {
         messages = try messages.map { try WatchRequest(decoding: $0).encoded }
@@ -85,7 +85,7 @@ import Testing
   @Test func `base64 agrees with the string-based codec at every length`() {
     var random = PRNG(seed: 1)
     for count in 0..<70 {
-      let bytes = Bytes((0..<count).map { _ in UInt8(random.below(256)) })
+      let bytes = Bytes((0..<count).map { _ in UInt8(random.randomBelow(256)) })
       #expect(Bytes(GatewayBase64.encode(bytes)).text == Base64.encode(bytes))
       #expect(GatewayBase64.decode(Bytes(Base64.encode(bytes))) == bytes)
     }
@@ -94,9 +94,9 @@ import Testing
   @Test func `a unary body is one message, and a stream's body is one per object`() throws {
     for body in ["", " \n", "null", "{} ignored"] { #expect(try range(body) == RangeRequest()) }
     let keepAlive = try route("/v3/lease/keepalive")
-    #expect(try keepAlive.messages(in: "") == [])
+    #expect(try keepAlive.decodeMessages(in: "") == [])
     #expect(
-      try keepAlive.messages(in: "{\"ID\":1}{}\n {\"ID\":2}\n")
+      try keepAlive.decodeMessages(in: "{\"ID\":1}{}\n {\"ID\":2}\n")
         == [1, 0, 2].map { LeaseKeepAliveRequest(id: $0).encoded })
     let many = Bytes(String(repeating: "{}", count: 10_001))
     #expect(try failure(many, at: "/v3/watch")?.reason == .tooManyMessages(limit: 10_000))
@@ -165,13 +165,13 @@ import Testing
   private func mutate(_ bytes: Bytes, _ random: inout PRNG) -> Bytes {
     var mutated = bytes.array
     let syntax = Array(#"{}[]",:\u0189-.eE=n "#.utf8)
-    for _ in 0...random.below(3) where !mutated.isEmpty {
-      let index = random.below(mutated.count)
-      switch random.below(5) {
-      case 0: mutated[index] = UInt8(random.below(256))
-      case 1: mutated.insert(syntax[random.below(syntax.count)], at: index)
+    for _ in 0...random.randomBelow(3) where !mutated.isEmpty {
+      let index = random.randomBelow(mutated.count)
+      switch random.randomBelow(5) {
+      case 0: mutated[index] = UInt8(random.randomBelow(256))
+      case 1: mutated.insert(syntax[random.randomBelow(syntax.count)], at: index)
       case 2: mutated.remove(at: index)
-      case 3: mutated.insert(contentsOf: mutated[random.below(index + 1)..<index], at: index)
+      case 3: mutated.insert(contentsOf: mutated[random.randomBelow(index + 1)..<index], at: index)
       default: mutated.removeLast(mutated.count - index)
       }
     }
@@ -185,7 +185,7 @@ import Testing
       for _ in 0..<1000 {
         _ = try? GatewayResponseEncoder(call.route).encode(mutate(call.response, &random))
         let json = mutate(call.jsonRequest, &random)
-        for message in (try? call.route.messages(in: json)) ?? [] {
+        for message in (try? call.route.decodeMessages(in: json)) ?? [] {
           accepted += 1
           if call.route.method == .txn { _ = try TxnRequest(decoding: message) }
           if call.route.method == .roleAdd { _ = try AuthRoleAddRequest(decoding: message) }

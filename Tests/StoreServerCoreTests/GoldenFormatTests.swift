@@ -58,7 +58,7 @@ import WAL
 
   private static func watermark(_ start: UInt64) -> DiskWatermark {
     DiskWatermark(
-      incarnation: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
+      incarnation: start, position: DurableRaftPosition(term: Term(start + 1), index: LogIndex(start + 2)))
   }
 
   @Test func `peer frames match their golden files`() throws {
@@ -83,10 +83,10 @@ import WAL
   }
 
   @Test func `the applied mark matches its golden file`() throws {
-    let mark = AppliedMark(EntryID(term: Term(2), index: LogIndex(70)))
+    let mark = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(70)))
     try expect(mark.encoded, "applied-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "applied-1.bin"))
-    #expect(AppliedMark.latest(in: Bytes(Array(bytes))) == mark)
+    #expect(AppliedEntryMark.latest(in: Bytes(Array(bytes))) == mark)
     #expect(Array(bytes.prefix(12)) == Array("KEELAPP\n".utf8) + [1, 0, 0, 0])
   }
 

@@ -84,9 +84,9 @@ import Testing
   }
 
   @Test(arguments: [
-    (Method.lock, "mutex: session is expired"), (.campaign, "election: not leader"),
+    (RPCMethod.lock, "mutex: session is expired"), (.campaign, "election: not leader"),
   ])
-  func `a lock is not granted to a waiter whose lease has ended`(method: Method, text: String)
+  func `a lock is not granted to a waiter whose lease has ended`(method: RPCMethod, text: String)
     throws
   {
     _ = lock(1, at: leader)

@@ -149,7 +149,7 @@ import Testing
 
 extension TestCluster {
   /// Sends a call and returns its final status, which may take some ticks.
-  fileprivate func finalStatus(_ id: NodeID, _ method: Method, _ request: some ProtobufMessage)
+  fileprivate func finalStatus(_ id: NodeID, _ method: RPCMethod, _ request: some ProtobufMessage)
     -> EtcdStatus?
   {
     let origin = send(id, method, request)

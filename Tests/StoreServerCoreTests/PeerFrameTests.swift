@@ -48,10 +48,10 @@ import WAL
     var random = PRNG(seed: 7)
     for round in 0..<20_000 {
       var bytes = frames[round % frames.count].encoded().array
-      for _ in 0..<random.below(4) + 1 {
-        switch random.below(3) {
-        case 0: bytes[random.below(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
-        case 1 where bytes.count > 3: bytes.removeLast(random.below(3))
+      for _ in 0..<random.randomBelow(4) + 1 {
+        switch random.randomBelow(3) {
+        case 0: bytes[random.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
+        case 1 where bytes.count > 3: bytes.removeLast(random.randomBelow(3))
         default: bytes.append(UInt8(truncatingIfNeeded: random.next()))
         }
       }

@@ -14,7 +14,7 @@ final class TestNode {
   var disk = CrashDisk()
   var member: StoreMember?
   /// The applied mark, which survives the process but not a power loss.
-  var mark: AppliedMark?
+  var mark: AppliedEntryMark?
   /// Submissions that the disk has not run yet.
   var submissions: [(operations: [DiskOperation], token: DiskToken)] = []
   var stopped: StopReason?
@@ -86,8 +86,8 @@ final class TestCluster {
     try #require(nodes[id])
   }
 
-  var time: Moment {
-    Moment(
+  var time: ClockReading {
+    ClockReading(
       instant: instant,
       wall: WallTime(milliseconds: 1_700_000_000_000 + instant.nanoseconds / 1_000_000))
   }
@@ -272,7 +272,7 @@ final class TestCluster {
 
   @discardableResult
   func send(
-    _ id: NodeID, _ method: Method, _ message: some ProtobufMessage,
+    _ id: NodeID, _ method: RPCMethod, _ message: some ProtobufMessage,
     on origin: RequestOrigin? = nil, as identity: ClientIdentity? = nil
   ) -> RequestOrigin {
     let origin = origin ?? newOrigin()
@@ -282,7 +282,7 @@ final class TestCluster {
 
   /// Sends a call and returns its response, without a tick.
   func call<Response: ProtobufMessage>(
-    _ id: NodeID, _ method: Method, _ message: some ProtobufMessage,
+    _ id: NodeID, _ method: RPCMethod, _ message: some ProtobufMessage,
     as identity: ClientIdentity? = nil, returning type: Response.Type = Response.self
   ) throws -> Response {
     let origin = send(id, method, message, as: identity)

@@ -8,9 +8,9 @@ import Testing
 @testable import StoreServer
 
 @Suite struct `The applied mark file` {
-  private let directory = "/tmp/keelson-mark-\(Machine.processID)-\(Machine.randomWord())"
-  private let mark = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
-  private let later = AppliedMark(EntryID(term: Term(2), index: LogIndex(10)))
+  private let directory = "/tmp/keelson-mark-\(Machine.processID)-\(Machine.randomUInt64())"
+  private let mark = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(9)))
+  private let later = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(10)))
 
   private func open() throws -> AppliedMarkFile {
     try AppliedMarkFile(dataDirectory: directory, logger: Logger("store", minimum: .error))
@@ -47,7 +47,7 @@ import Testing
       let stopped = try open()
       stopped.write(mark)
       try stopped.saveToDisk()
-      #expect(AppliedMark.latest(in: try Files.read(directory + "/applied")) == mark)
+      #expect(AppliedEntryMark.latest(in: try Files.read(directory + "/applied")) == mark)
       #expect(try open().previous == mark)
       // The file becomes stale now, so it must not be found after a power loss.
       #expect(!Files.exists(directory + "/applied"))

@@ -22,55 +22,55 @@ import Testing
   @Test func `a message reaches the core with its call's method and identity`() throws {
     var table = CallTable()
     let node = ClientIdentity(commonName: "n1", organizations: ["node"])
-    table.opened(Self.first, .put, identity: node)
-    table.opened(Self.second, .watch, identity: nil)
-    #expect(Self.describe(try table.received("w", on: Self.second)) == "request 3 watch - w")
-    #expect(Self.describe(try table.received("p", on: Self.first)) == "request 1 put n1 p")
-    #expect(Self.describe(try table.halfClosed(Self.first)) == "nothing")
-    #expect(Self.describe(try table.received("x", on: Self.second)) == "request 3 watch - x")
-    #expect(Self.describe(try table.halfClosed(Self.second)) == "halfClosed 3")
+    table.recordOpened(Self.first, .put, identity: node)
+    table.recordOpened(Self.second, .watch, identity: nil)
+    #expect(Self.describe(try table.handleMessage("w", on: Self.second)) == "request 3 watch - w")
+    #expect(Self.describe(try table.handleMessage("p", on: Self.first)) == "request 1 put n1 p")
+    #expect(Self.describe(try table.handleHalfClose(Self.first)) == "nothing")
+    #expect(Self.describe(try table.handleMessage("x", on: Self.second)) == "request 3 watch - x")
+    #expect(Self.describe(try table.handleHalfClose(Self.second)) == "halfClosed 3")
   }
 
   @Test func `a unary call has exactly one message`() throws {
     var table = CallTable()
-    table.opened(Self.first, .range, identity: nil)
-    #expect(throws: EtcdStatus.self) { try table.halfClosed(Self.first) }
-    #expect(Self.describe(try table.received("a", on: Self.first)) == "request 1 range - a")
-    let second = #expect(throws: EtcdStatus.self) { try table.received("b", on: Self.first) }
+    table.recordOpened(Self.first, .range, identity: nil)
+    #expect(throws: EtcdStatus.self) { try table.handleHalfClose(Self.first) }
+    #expect(Self.describe(try table.handleMessage("a", on: Self.first)) == "request 1 range - a")
+    let second = #expect(throws: EtcdStatus.self) { try table.handleMessage("b", on: Self.first) }
     #expect(second?.code == 13)
   }
 
   @Test func `the core gets no events for a call that it has ended`() throws {
     var table = CallTable()
-    table.opened(Self.first, .range, identity: nil)
-    #expect(table.ended(Self.first) == .range)
-    #expect(table.ended(Self.first) == nil)
-    #expect(table.closed(Self.first) == nil)
-    #expect(Self.describe(try table.received("late", on: Self.first)) == "nothing")
+    table.recordOpened(Self.first, .range, identity: nil)
+    #expect(table.removeCompletedCall(Self.first) == .range)
+    #expect(table.removeCompletedCall(Self.first) == nil)
+    #expect(table.removeAbortedCall(Self.first) == nil)
+    #expect(Self.describe(try table.handleMessage("late", on: Self.first)) == "nothing")
     #expect(table.callCount == 0)
   }
 
   @Test func `a call that the client cancels is closed once`() {
     var table = CallTable()
-    table.opened(Self.first, .watch, identity: nil)
-    #expect(table.closed(Self.first) == .watch)
-    #expect(table.closed(Self.first) == nil)
+    table.recordOpened(Self.first, .watch, identity: nil)
+    #expect(table.removeAbortedCall(Self.first) == .watch)
+    #expect(table.removeAbortedCall(Self.first) == nil)
     #expect(table.callCount == 0)
   }
 
   @Test func `only long-lived calls are listed as open streams`() {
     var table = CallTable()
-    table.opened(Self.second, .leaseKeepAlive, identity: nil)
-    table.opened(RequestOrigin(connection: 7, stream: 5), .put, identity: nil)
-    table.opened(Self.first, .watch, identity: nil)
+    table.recordOpened(Self.second, .leaseKeepAlive, identity: nil)
+    table.recordOpened(RequestOrigin(connection: 7, stream: 5), .put, identity: nil)
+    table.recordOpened(Self.first, .watch, identity: nil)
     #expect(table.openStreams == [Self.first, Self.second])
   }
 
   @Test func `two calls on one stream trap`() async {
     await #expect(processExitsWith: .failure) {
       var table = CallTable()
-      table.opened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)
-      table.opened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)
+      table.recordOpened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)
+      table.recordOpened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)
     }
   }
 }

@@ -8,7 +8,7 @@ import Testing
   private static let healthy = HealthCheckInputs(alarms: [], hasLeader: true, isLearner: false)
 
   private static func respond(_ target: String, _ inputs: HealthCheckInputs = healthy)
-    -> PlainResponse?
+    -> PlainHTTPResponse?
   {
     let parts = target.split(separator: "?", maxSplits: 1).map(String.init)
     let request = HealthRequest(path: parts[0], query: parts.count > 1 ? parts[1] : "")

@@ -13,7 +13,7 @@ import Transport
     watches.add(first, isKnownService: true)
     watches.add(second, isKnownService: false)
     let statuses: [HealthWatches.Status] = [.serving, .serving, .notServing, .serving]
-    #expect(statuses.map { watches.update($0) } == [[first], [], [first], [first]])
+    #expect(statuses.map { watches.recordProbeResult($0) } == [[first], [], [first], [first]])
   }
 
   @Test func `probes repeat only while there are watches, one at a time`() {
@@ -22,7 +22,7 @@ import Transport
     #expect(ticks() == [false, false, false, false])
     watches.add(first, isKnownService: true)
     #expect(ticks() == [false, true, false, false])
-    _ = watches.update(.serving)
+    _ = watches.recordProbeResult(.serving)
     #expect(ticks() == [true, false, false, false])
   }
 }

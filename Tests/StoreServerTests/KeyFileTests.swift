@@ -9,7 +9,7 @@ import Testing
   private static let line = Base64.encode(secret)
 
   private func current(_ content: Bytes) throws -> (any EncryptionKey)? {
-    try KeyFile.encryption(in: content).current
+    try KeyFile.parseEncryptionKeys(in: content).current
   }
 
   @Test func `a key is read the same in every supported encoding`() throws {

@@ -214,7 +214,7 @@ import Testing
   }
 
   @Test func `peers verify each other if TLS is enabled`() throws {
-    let directory = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
+    let directory = "/tmp/keelson-test-\(String(Machine.randomUInt64(), radix: 16))"
     try Files.makeDirectory(directory)
     defer { do { try Files.removeTree(directory) } catch { Issue.record(error) } }
     func issue(_ name: String) throws -> [String] {

@@ -5,7 +5,7 @@ import Testing
 @Suite struct `Peer wire framing` {
   private static func encode(_ payloads: [Bytes]) -> Bytes {
     var buffer = ByteBuffer()
-    for payload in payloads { PeerWire.write(payload, into: &buffer) }
+    for payload in payloads { PeerFraming.writeFrame(payload, into: &buffer) }
     return buffer.take()
   }
 
@@ -19,15 +19,15 @@ import Testing
   @Test func `frames are reassembled however the stream is split`() throws {
     var random = PRNG(seed: 11)
     for _ in 0..<200 {
-      let payloads = (0..<random.below(6)).map { _ in
-        Bytes((0..<random.below(40)).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+      let payloads = (0..<random.randomBelow(6)).map { _ in
+        Bytes((0..<random.randomBelow(40)).map { _ in UInt8(truncatingIfNeeded: random.next()) })
       }
       let stream = Self.encode(payloads)
-      var reader = PeerWireReader()
+      var reader = PeerFrameReader()
       var received: [Bytes] = []
       var rest = stream
       while !rest.isEmpty {
-        let cut = 1 + random.below(min(rest.count, 25))
+        let cut = 1 + random.randomBelow(min(rest.count, 25))
         try reader.receive(rest.prefix(cut), into: &received)
         rest = rest.dropFirst(cut)
       }
@@ -42,9 +42,9 @@ import Testing
     for bit in 32..<frame.count * 8 {
       var damaged = frame
       damaged[bit / 8] ^= 1 << UInt8(bit % 8)
-      var reader = PeerWireReader()
+      var reader = PeerFrameReader()
       var received: [Bytes] = []
-      #expect(throws: PeerWireError.self) {
+      #expect(throws: PeerFramingError.self) {
         try reader.receive(Bytes(damaged), into: &received)
       }
       #expect(received.isEmpty)
@@ -53,11 +53,11 @@ import Testing
 
   @Test func `a length above the limit is rejected immediately`() {
     var buffer = ByteBuffer()
-    buffer.write(littleEndian: UInt32(PeerWire.payloadBytesMax + 1))
+    buffer.write(littleEndian: UInt32(PeerFraming.payloadBytesMax + 1))
     buffer.write(littleEndian: UInt32(0))
-    var reader = PeerWireReader()
+    var reader = PeerFrameReader()
     var received: [Bytes] = []
-    #expect(throws: PeerWireError.tooLong(bytes: PeerWire.payloadBytesMax + 1)) {
+    #expect(throws: PeerFramingError.tooLong(bytes: PeerFraming.payloadBytesMax + 1)) {
       try reader.receive(buffer.bytes, into: &received)
     }
   }
@@ -66,11 +66,11 @@ import Testing
     var random = PRNG(seed: 12)
     for _ in 0..<2_000 {
       var bytes = Self.encode([Bytes("first"), Bytes("second")]).array
-      for _ in 0..<random.below(4) {
-        bytes[random.below(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
+      for _ in 0..<random.randomBelow(4) {
+        bytes[random.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
       }
-      bytes.removeLast(random.below(bytes.count))
-      var reader = PeerWireReader()
+      bytes.removeLast(random.randomBelow(bytes.count))
+      var reader = PeerFrameReader()
       var received: [Bytes] = []
       do { try reader.receive(Bytes(bytes), into: &received) } catch {
         #expect(received.count <= 2)
@@ -80,18 +80,18 @@ import Testing
 }
 
 @Suite struct `The peer handshake` {
-  private static let hello = PeerHello(cluster: 0x1122, from: NodeID(1), to: NodeID(2))
+  private static let hello = PeerHandshake(cluster: 0x1122, from: NodeID(1), to: NodeID(2))
 
   @Test func `the hello has a fixed encoding`() throws {
     let hex = "4b45454c50454552" + "0100" + "0000" + "2211000000000000"
     #expect(
       Hex.encode(Self.hello.encoded) == hex + "0100000000000000" + "0200000000000000")
-    #expect(try PeerHello(decoding: Self.hello.encoded) == Self.hello)
+    #expect(try PeerHandshake(decoding: Self.hello.encoded) == Self.hello)
   }
 
   @Test func `the acceptor gives the reason for a rejection`() {
-    func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHello.Verdict {
-      Self.hello.evaluate(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
+    func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHandshake.Verdict {
+      Self.hello.computeVerdict(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
     }
     #expect(verdict(by: 2, cluster: 0x1122, members: [1, 2, 3]) == .accepted)
     #expect(verdict(by: 2, cluster: 0x1123, members: [1, 2, 3]) == .otherCluster)
@@ -104,15 +104,15 @@ import Testing
     let good = Self.hello.encoded.array
     for _ in 0..<2_000 {
       var bytes = good
-      for _ in 0..<random.below(3) { bytes[random.below(12)] ^= UInt8(1 + random.below(255)) }
-      bytes.removeLast(random.below(3))
-      do { #expect(try PeerHello(decoding: Bytes(bytes)).cluster == 0x1122 || bytes != good) } catch
+      for _ in 0..<random.randomBelow(3) { bytes[random.randomBelow(12)] ^= UInt8(1 + random.randomBelow(255)) }
+      bytes.removeLast(random.randomBelow(3))
+      do { #expect(try PeerHandshake(decoding: Bytes(bytes)).cluster == 0x1122 || bytes != good) } catch
       {
         #expect(bytes != good)
       }
     }
     var other = good
     other[8] = 2
-    #expect(throws: PeerWireError.unknownVersion(2)) { try PeerHello(decoding: Bytes(other)) }
+    #expect(throws: PeerFramingError.unknownVersion(2)) { try PeerHandshake(decoding: Bytes(other)) }
   }
 }

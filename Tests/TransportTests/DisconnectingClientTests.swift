@@ -23,28 +23,28 @@ import Transport
       if round % 3 == 0 {
         let raw = try RawClient(to: server.address, loop: loop)
         let request = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n"
-        raw.connection?.write(Bytes(String(repeating: request, count: 1 + generator.below(5))))
+        raw.connection?.write(Bytes(String(repeating: request, count: 1 + generator.randomBelow(5))))
         rawClients.append(raw)
       } else {
         let client = GRPCClient(
           Endpoint(host: "127.0.0.1", port: server.address.port), loop: loop,
           settings: GRPCClientSettings())
         clients.append(client)
-        for _ in 0..<generator.below(10) {
+        for _ in 0..<generator.randomBelow(10) {
           startedCount += 1
-          let timeout = Duration.milliseconds(1 + generator.below(60))
-          let call = client.start("/a/b", timeout: timeout) { event in
+          let timeout = Duration.milliseconds(1 + generator.randomBelow(60))
+          let call = client.startCall("/a/b", timeout: timeout) { event in
             if case .ended = event { endedCount += 1 }
           }
           call.send("message")
-          if generator.chance(Ratio(1, in: 2)) { call.halfClose() }
-          let delay = Duration.milliseconds(generator.below(30))
-          if generator.chance(Ratio(1, in: 4)) { loop.schedule(after: delay) { call.cancel() } }
+          if generator.randomBool(Probability(1, in: 2)) { call.halfClose() }
+          let delay = Duration.milliseconds(generator.randomBelow(30))
+          if generator.randomBool(Probability(1, in: 4)) { loop.schedule(after: delay) { call.cancel() } }
         }
       }
-      for _ in 0..<generator.below(3) {
+      for _ in 0..<generator.randomBelow(3) {
         if let raw = rawClients.randomElement(using: &generator) { raw.connection?.abort() }
-        if let client = clients.randomElement(using: &generator), generator.chance(Ratio(1, in: 3))
+        if let client = clients.randomElement(using: &generator), generator.randomBool(Probability(1, in: 3))
         {
           client.close()
         }
@@ -84,7 +84,7 @@ private final class RandomResponseServer: HTTPServerDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    if generator.chance(Ratio(1, in: 10)) { return .reject(GRPCStatus(.unavailable, "not now")) }
+    if generator.randomBool(Probability(1, in: 10)) { return .reject(GRPCStatus(.unavailable, "not now")) }
     opened += 1
     if !open.insert(stream).inserted { isConsistent = false }
     return .accept(tag: 1)
@@ -96,14 +96,14 @@ private final class RandomResponseServer: HTTPServerDelegate {
   func callClosed(on stream: HTTPStreamID, tag: UInt32) {
     if open.remove(stream) == nil { isConsistent = false }
     // A response on a closed stream must have no effect.
-    if generator.chance(Ratio(1, in: 2)) { server.sendUnaryResponse("late", on: stream) }
+    if generator.randomBool(Probability(1, in: 2)) { server.sendUnaryResponse("late", on: stream) }
   }
 
   func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     runAtRandomTime { [self] in
-      switch generator.below(4) {
+      switch generator.randomBelow(4) {
       case 0: server.reset(stream, .cancel)
       case 1:
         server.sendHead(.ok, HeaderFields(), on: stream)
@@ -120,7 +120,7 @@ private final class RandomResponseServer: HTTPServerDelegate {
 
   private func respond(_ stream: HTTPStreamID) {
     runAtRandomTime { [self] in
-      switch generator.below(5) {
+      switch generator.randomBelow(5) {
       case 0: server.sendMessage("part", on: stream)
       case 1:
         // The delegate gets no close notification for a call that the server reset.
@@ -137,10 +137,10 @@ private final class RandomResponseServer: HTTPServerDelegate {
   }
 
   private func runAtRandomTime(_ body: @escaping () -> Void) {
-    switch generator.below(3) {
+    switch generator.randomBelow(3) {
     case 0: body()
     case 1: loop.submitLocally(body)
-    default: loop.schedule(after: .milliseconds(generator.below(20)), body)
+    default: loop.schedule(after: .milliseconds(generator.randomBelow(20)), body)
     }
   }
 }

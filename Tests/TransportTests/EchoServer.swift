@@ -53,7 +53,7 @@ final class EchoServer: HTTPServerDelegate {
     case "/test.Echo/Never": return .accept(tag: Tag.never)
     case "/test.Echo/Flood": return .accept(tag: Tag.flood)
     case "/test.Echo/Sink":
-      server.withholdCredit(on: stream)
+      server.pauseWindowUpdates(on: stream)
       return .accept(tag: Tag.sink)
     default: return .reject(GRPCStatus(.unimplemented, "unknown method: 100 % new"))
     }

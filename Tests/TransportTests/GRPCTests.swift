@@ -21,7 +21,7 @@ import Transport
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Unary", "ping", timeout: .seconds(10)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", "ping", timeout: .seconds(10)) { outcome = $0 }
     wait(server) { outcome != nil }
     #expect(outcome == .success("ping"))
   }
@@ -32,7 +32,7 @@ import Transport
     var responses: [Int: Bytes] = [:]
     for number in 0..<1000 {
       let request = Bytes("request \(number)")
-      client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome in
+      client.startUnaryCall("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome in
         guard case .success(let response) = outcome else { return }
         responses[number] = response
       }
@@ -52,7 +52,7 @@ import Transport
     let block = (0..<100_003).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
     let request = Bytes((0..<200).reduce(into: [UInt8]()) { all, _ in all += block })
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
     wait(server) { outcome != nil }
     #expect(outcome == .success(request))
   }
@@ -64,7 +64,7 @@ import Transport
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
     let request = Bytes(Array(repeating: 1, count: 1001))
-    client.unary("/test.Echo/Unary", request, timeout: .seconds(10)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", request, timeout: .seconds(10)) { outcome = $0 }
     wait(server) { outcome != nil }
     guard case .failure(.status(let status)) = outcome else {
       Issue.record("no status: \(String(describing: outcome))")
@@ -115,7 +115,7 @@ import Transport
     let client = client(of: server)
     var received: [Bytes] = []
     var end: GRPCCallError??
-    let call = client.start("/test.Echo/Stream", timeout: nil) { event in
+    let call = client.startCall("/test.Echo/Stream", timeout: nil) { event in
       switch event {
       case .opened, .writable: break
       case .message(let message): received.append(message)
@@ -136,7 +136,7 @@ import Transport
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Nothing", "x", timeout: .seconds(10)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Nothing", "x", timeout: .seconds(10)) { outcome = $0 }
     wait(server) { outcome != nil }
     let status = GRPCStatus(.unimplemented, "unknown method: 100 % new")
     #expect(outcome == .failure(.status(status)))
@@ -146,7 +146,7 @@ import Transport
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Never", "x", timeout: .milliseconds(200)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Never", "x", timeout: .milliseconds(200)) { outcome = $0 }
     wait(server) { outcome != nil && !server.closedCalls.isEmpty }
     #expect(outcome == .failure(.deadlineExceeded(wasSent: true)))
     #expect(server.closedCalls == [EchoServer.Tag.never])
@@ -156,7 +156,7 @@ import Transport
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var end: GRPCCallError??
-    let call = client.start("/test.Echo/Stream", timeout: nil) { event in
+    let call = client.startCall("/test.Echo/Stream", timeout: nil) { event in
       if case .ended(let error) = event { end = .some(error) }
     }
     call.send("hello")
@@ -171,7 +171,7 @@ import Transport
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
     var end: GRPCCallError??
-    let call = client.start("/test.Echo/Stream", timeout: nil) { event in
+    let call = client.startCall("/test.Echo/Stream", timeout: nil) { event in
       if case .ended(let error) = event { end = .some(error) }
     }
     call.send("hello")
@@ -185,7 +185,7 @@ import Transport
     let second = try EchoServer(loop: server.loop)
     let other = GRPCClient(second.endpoint, loop: server.loop, settings: GRPCClientSettings())
     var outcome: Result<Bytes, GRPCCallError>?
-    other.unary("/test.Echo/Unary", "again", timeout: .seconds(10)) { outcome = $0 }
+    other.startUnaryCall("/test.Echo/Unary", "again", timeout: .seconds(10)) { outcome = $0 }
     wait(server) { outcome != nil }
     #expect(outcome == .success("again"))
   }
@@ -197,7 +197,7 @@ import Transport
     server.server.close()
     let client = GRPCClient(endpoint, loop: loop, settings: GRPCClientSettings())
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(10)) { outcome != nil })
     guard case .failure(.unreachable(.closed(_, .connection(let errno)))) = outcome else {
       Issue.record("reached: \(String(describing: outcome))")
@@ -212,7 +212,7 @@ import Transport
     let client = client(of: server)
     var received: [Bytes] = []
     var end: GRPCCallError??
-    let call = client.start("/test.Echo/Stream", timeout: nil) { event in
+    let call = client.startCall("/test.Echo/Stream", timeout: nil) { event in
       switch event {
       case .opened, .writable: break
       case .message(let message): received.append(message)
@@ -239,7 +239,7 @@ import Transport
     var received = 0
     var end: GRPCCallError??
     var call: GRPCCall?
-    call = client.start("/test.Echo/Flood", timeout: nil) { event in
+    call = client.startCall("/test.Echo/Flood", timeout: nil) { event in
       switch event {
       case .opened: call?.pauseReceiving()
       case .writable: break
@@ -265,12 +265,12 @@ import Transport
   {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
-    let call = client.start("/test.Echo/Sink", timeout: nil) { _ in }
+    let call = client.startCall("/test.Echo/Sink", timeout: nil) { _ in }
     let block = Bytes(Array(repeating: 1, count: 100_000))
     for _ in 0..<40 { call.send(block) }
     wait(server) { call.isCongested && server.receivedBytes > 500_000 }
     #expect(!server.loop.run(atMost: .milliseconds(300)) { server.receivedBytes > 2 << 20 })
-    server.server.releaseCredit(on: server.openCalls[0])
+    server.server.resumeWindowUpdates(on: server.openCalls[0])
     wait(server) { server.receivedBytes == 4_000_000 }
     call.cancel()
   }
@@ -285,8 +285,8 @@ import Transport
     let client = GRPCClient(endpoint, loop: loop, settings: GRPCClientSettings())
     var outcome: Result<Bytes, GRPCCallError>?
     var hasEnded = false
-    client.unary("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
-    _ = client.start("/test.Echo/Stream", timeout: nil) { event in
+    client.startUnaryCall("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
+    _ = client.startCall("/test.Echo/Stream", timeout: nil) { event in
       if case .ended = event { hasEnded = true }
     }
     #expect(loop.run(atMost: .seconds(5)) { outcome != nil && hasEnded })
@@ -322,7 +322,7 @@ import Transport
     let endpoint = Endpoint(host: "127.0.0.1", port: listener.address.port)
     let client = GRPCClient(endpoint, loop: loop, settings: settings)
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(5)) { outcome != nil })
     let isDeaf = GRPCCallError.unreachable(.closed(listener.address, .connectTimedOut))
     #expect(outcome == .failure(sendsSettings ? .lost(.pingTimeout) : isDeaf))
@@ -335,7 +335,7 @@ import Transport
     let server = try EchoServer(loop: loop)
     let client = GRPCClient(server.endpoint, loop: loop, settings: GRPCClientSettings())
     var outcome: Result<Bytes, GRPCCallError>?
-    let call = client.unary("/test.Echo/Never", "x", timeout: nil) { outcome = $0 }
+    let call = client.startUnaryCall("/test.Echo/Never", "x", timeout: nil) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(60)) { server.receivedBytes == 1 })
     call.cancel()
     #expect(outcome == .failure(.cancelled))

@@ -172,7 +172,7 @@ import Transport
       Endpoint(host: "127.0.0.1", port: address.port), loop: loop,
       settings: GRPCClientSettings(channel: ChannelSettings(tls: tls)))
     var result: Result<Bytes, GRPCCallError>?
-    client.unary("/a/b", "x", timeout: .seconds(10)) { result = $0 }
+    client.startUnaryCall("/a/b", "x", timeout: .seconds(10)) { result = $0 }
     #expect(loop.run(atMost: .seconds(10)) { result != nil })
     #expect(result == .failure(.unreachable(.noCommonProtocol(address))))
   }

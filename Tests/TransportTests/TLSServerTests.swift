@@ -222,7 +222,7 @@ import Transport
     var generator = PRNG(seed: 3)
     let request = Bytes((0..<10_000_000).map { _ in UInt8(truncatingIfNeeded: generator.next()) })
     var outcome: Result<Bytes, GRPCCallError>?
-    client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
+    client.startUnaryCall("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(20)) { outcome != nil })
     #expect(outcome == .success(request))
     let identity = server.lastPeer?.identity

@@ -7,7 +7,7 @@ final class TemporaryDirectory {
   let path: String
 
   init() throws {
-    path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.makeDirectory(path)
   }
 

@@ -189,9 +189,9 @@ import Transport
     #expect(frames.count > 100)
     for round in 0..<200 {
       var bytes = round % 2 == 0 ? http1 : frames
-      for _ in 0...generator.below(4) {
-        let position = generator.below(bytes.count)
-        switch generator.below(3) {
+      for _ in 0...generator.randomBelow(4) {
+        let position = generator.randomBelow(bytes.count)
+        switch generator.randomBelow(3) {
         case 0: bytes[position] = UInt8(truncatingIfNeeded: generator.next())
         case 1: bytes.remove(at: position)
         default: bytes.insert(UInt8(truncatingIfNeeded: generator.next()), at: position)

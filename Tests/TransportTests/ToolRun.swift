@@ -25,7 +25,7 @@ final class ToolRun {
   ) throws {
     self.loop = loop
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
-    guard let program = Process.find(command, path: path) else {
+    guard let program = Process.findExecutable(command, path: path) else {
       throw ProgramNotFound(description: "\(command) is missing: apt-get install \(package)")
     }
     let outputPipe = try Pipe()
@@ -65,7 +65,7 @@ final class ToolRun {
   var hasExited: Bool {
     if !isReaped {
       do {
-        exit = try process.poll()
+        exit = try process.reapIfExited()
       } catch {
         Issue.record("waitpid: \(error)")
       }

@@ -143,7 +143,7 @@ final class CrashDisk: Disk {
     operationsLeft = nil
     names = durableNames
     for change in unsynced {
-      if random.chance(Ratio(1, in: 4)) { break }
+      if random.randomBool(Probability(1, in: 4)) { break }
       switch change {
       case .put(let name, let file): names[name] = file
       case .remove(let name): names[name] = nil
@@ -154,7 +154,7 @@ final class CrashDisk: Disk {
     for name in names.keys.sorted() {
       guard let file = names[name] else { continue }
       file.grow()
-      for sector in file.dirty.sorted() where random.chance(Ratio(1, in: 2)) {
+      for sector in file.dirty.sorted() where random.randomBool(Probability(1, in: 2)) {
         file.persist(sector)
       }
       file.dirty = []

@@ -22,25 +22,25 @@ private struct CrashRun {
   }
 
   mutating func runRandomOperations() throws {
-    for _ in 0..<random.below(12) + 1 {
-      switch random.below(10) {
+    for _ in 0..<random.randomBelow(12) + 1 {
+      switch random.randomBelow(10) {
       case 0 where confirmed < appended.count: overwrite()
       case 1: vote()
       case 2: try takeCheckpoint()
       case 3:
-        if let operations = driven.log.prepareSpare() {
+        if let operations = driven.log.prepareSpareSegment() {
           try driven.disk.perform(operations)
-          driven.log.sparePrepared()
+          driven.log.recordSparePrepared()
         }
       default: appendRandomEntries()
       }
-      if random.chance(Ratio(1, in: 2)) { try flush() }
+      if random.randomBool(Probability(1, in: 2)) { try flush() }
     }
   }
 
   private mutating func appendRandomEntries() {
-    let entries = (0..<random.below(3) + 1).map { position in
-      entry(UInt64(appended.count + position + 1), term: term, bytes: random.below(1500))
+    let entries = (0..<random.randomBelow(3) + 1).map { position in
+      entry(UInt64(appended.count + position + 1), term: term, bytes: random.randomBelow(1500))
     }
     appended += entries
     driven.append(entries)
@@ -49,13 +49,13 @@ private struct CrashRun {
   /// Replaces some unconfirmed entries with a new leader's entries.
   private mutating func overwrite() {
     term += 1
-    appended.removeLast(random.below(appended.count - confirmed) + 1)
+    appended.removeLast(random.randomBelow(appended.count - confirmed) + 1)
     appendRandomEntries()
   }
 
   private mutating func vote() {
     term += 1
-    let state = HardState(term: Term(term), vote: NodeID(random.below(3) + 1))
+    let state = HardState(term: Term(term), vote: NodeID(random.randomBelow(3) + 1))
     hardStates.append(state)
     driven.append([], state)
   }
@@ -72,12 +72,12 @@ private struct CrashRun {
     guard confirmed > Int(checkpoint.index.value) else { return }
     checkpoint = appended[confirmed - 1].id
     floor = driven.log.durable
-    try driven.disk.perform(driven.log.release(through: checkpoint.index))
+    try driven.disk.perform(driven.log.releaseSegments(through: checkpoint.index))
   }
 
   /// Simulates a power loss during random operations, then recovers the log and verifies it.
   mutating func crashAndCheck() throws {
-    driven.disk.operationsLeft = random.below(40)
+    driven.disk.operationsLeft = random.randomBelow(40)
     do { try runRandomOperations() } catch DiskError.failed {}
     driven.disk.crash(&random)
     let recovery = try driven.recover(checkpoint, floor: floor)
@@ -136,13 +136,13 @@ private struct CrashRun {
     var rejectedCount = 0
     for _ in 0..<1500 {
       var segment = original
-      for _ in 0..<random.below(4) + 1 {
-        let start = random.below(random.chance(Ratio(1, in: 2)) ? fixture.end : segment.count)
-        let length = min(random.below(64) + 1, segment.count - start)
-        let source = random.below(segment.count - length)
+      for _ in 0..<random.randomBelow(4) + 1 {
+        let start = random.randomBelow(random.randomBool(Probability(1, in: 2)) ? fixture.end : segment.count)
+        let length = min(random.randomBelow(64) + 1, segment.count - start)
+        let source = random.randomBelow(segment.count - length)
         for offset in 0..<length {
-          switch random.below(3) {
-          case 0: segment[start + offset] ^= UInt8(1) << UInt8(random.below(8))
+          switch random.randomBelow(3) {
+          case 0: segment[start + offset] ^= UInt8(1) << UInt8(random.randomBelow(8))
           case 1: segment[start + offset] = segment[source + offset]
           default: segment[start + offset] = UInt8(truncatingIfNeeded: random.next())
           }

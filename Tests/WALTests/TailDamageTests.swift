@@ -22,7 +22,7 @@ struct RecycledSegmentFixture {
       WriteAheadLog.Configuration(segmentBytes: 16384, batchBytesMax: 8192, sparesMax: 2))
     for index in 1...12 { try driven.write([entry(UInt64(index), bytes: 1900)]) }
     try driven.write([entry(13, bytes: 1900)])
-    let spares = driven.log.release(through: LogIndex(12))
+    let spares = driven.log.releaseSegments(through: LogIndex(12))
     try driven.disk.perform(spares)
     let spareName = try #require(
       try driven.disk.list("wal").last { $0.hasSuffix(".spare") })

@@ -35,7 +35,7 @@ struct DrivenLog {
   mutating func flush() throws {
     while let operations = try log.flush() {
       try disk.perform(operations)
-      _ = log.completed()
+      _ = log.recordFlushCompleted()
     }
   }
 
@@ -70,7 +70,7 @@ struct DrivenLog {
     let operations = try #require(flushed)
     #expect(operations.count == 2)
     #expect(operations.last == .sync("wal/0000000000000001.wal"))
-    let confirmed = driven.log.completed()
+    let confirmed = driven.log.recordFlushCompleted()
     #expect(confirmed == PersistSequence(4))
     #expect(!driven.log.hasWaiting)
   }
@@ -79,10 +79,10 @@ struct DrivenLog {
     var driven = try DrivenLog()
     driven.append((1...3).map { entry($0, bytes: 2000) })
     _ = try driven.log.flush()
-    let first = driven.log.completed()
+    let first = driven.log.recordFlushCompleted()
     #expect(first == nil)
     _ = try driven.log.flush()
-    let second = driven.log.completed()
+    let second = driven.log.recordFlushCompleted()
     #expect(second == PersistSequence(1))
   }
 
@@ -110,7 +110,7 @@ struct DrivenLog {
     let state = HardState(term: Term(1), vote: NodeID(2))
     try driven.write([entry(1)], state)
     for index in 2...40 { try driven.write([entry(UInt64(index), bytes: 700)]) }
-    let operations = driven.log.release(through: LogIndex(40))
+    let operations = driven.log.releaseSegments(through: LogIndex(40))
     #expect(operations.contains { if case .rename = $0 { true } else { false } })
     try driven.disk.perform(operations)
     #expect(driven.log.segmentCount == 1)
@@ -124,28 +124,28 @@ struct DrivenLog {
     var driven = try DrivenLog(.init(segmentBytes: 200 << 10, spareStepBytes: 80 << 10))
     try driven.write([entry(1, bytes: 120 << 10)])
     var end: UInt64 = 80 << 10
-    while let operations = driven.log.prepareSpare() {
+    while let operations = driven.log.prepareSpareSegment() {
       for case .write(_, let offset, let zeros) in operations {
         #expect(offset == end && zeros.count <= DiskOperation.fillBytesMax)
         end += UInt64(zeros.count)
       }
-      driven.log.sparePrepared()
+      driven.log.recordSparePrepared()
     }
     #expect(end == 200 << 10)
   }
 
   @Test func `a spare segment is prepared before the current segment is full`() throws {
     var driven = try DrivenLog()
-    let early = driven.log.prepareSpare()
+    let early = driven.log.prepareSpareSegment()
     #expect(early == nil)
     try driven.write([entry(1, bytes: 3000)])
     try driven.write([entry(2, bytes: 3000)])
     var pieces = 0
-    while let spare = driven.log.prepareSpare() {
-      let another = driven.log.prepareSpare()
+    while let spare = driven.log.prepareSpareSegment() {
+      let another = driven.log.prepareSpareSegment()
       #expect(another == nil)
       try driven.disk.perform(spare)
-      driven.log.sparePrepared()
+      driven.log.recordSparePrepared()
       pieces += 1
     }
     #expect(pieces == 3)
@@ -186,7 +186,7 @@ struct DrivenLog {
     var driven = try DrivenLog()
     driven.append([entry(1)])
     _ = try driven.log.flush()
-    driven.log.failed()
+    driven.log.recordFlushFailed()
     driven.append([entry(2)])
     #expect(throws: WALError.poisoned) { _ = try driven.log.flush() }
   }
@@ -221,7 +221,7 @@ struct DrivenLog {
   @Test func `entries missing between the checkpoint and the log are reported`() throws {
     var driven = try DrivenLog()
     for index in 1...40 { try driven.write([entry(UInt64(index), bytes: 700)]) }
-    try driven.disk.perform(driven.log.release(through: LogIndex(30)))
+    try driven.disk.perform(driven.log.releaseSegments(through: LogIndex(30)))
     #expect(throws: WALError.self) {
       try driven.recover(EntryID(term: Term(1), index: LogIndex(3)))
     }

@@ -48,7 +48,7 @@ struct ACMESession {
       throw Failure("\(server) is not an ACME directory (status \(response.status.rawValue))")
     }
     let account: JSONValue = [
-      "termsOfServiceAgreed": true, "contact": .texts(email.map { ["mailto:" + $0] } ?? []),
+      "termsOfServiceAgreed": true, "contact": .stringArray(email.map { ["mailto:" + $0] } ?? []),
     ]
     accountURL = try await post(account, to: directory["newAccount"]?.string).fields["location"]?
       .text
@@ -76,7 +76,7 @@ struct ACMESession {
   mutating func completeOrder(at url: String, request: Bytes) async throws -> Bytes {
     var order = try await JSONValue(parsing: post(to: url).body)
     if order["status"] == "pending" {
-      try await validate(order.at("authorizations").elements.map(\.string))
+      try await validateAuthorizations(order.at("authorizations").elements.map(\.string))
       order = try await poll(url, until: "ready")
     }
     if order["status"] == "ready" {
@@ -85,7 +85,7 @@ struct ACMESession {
     return try await post(to: poll(url, until: "valid")["certificate"]?.string).body
   }
 
-  private mutating func validate(_ authorizations: [String?]) async throws {
+  private mutating func validateAuthorizations(_ authorizations: [String?]) async throws {
     for url in authorizations {
       let authorization = try await JSONValue(parsing: post(to: url).body)
       let challenge = authorization.at("challenges").elements.first { $0["type"] == "http-01" }
@@ -130,7 +130,7 @@ struct ACMESession {
       }
       let request = try ExternalRequest(
         "POST", URL(url), fields: ["content-type": "application/jose+json"],
-        body: signed(payload, for: url))
+        body: signedRequestBody(payload, for: url))
       nonce = nil
       let response = try await http.send(request, timeout: Self.timeout)
       nonce = response.fields["replay-nonce"]?.text
@@ -156,11 +156,11 @@ struct ACMESession {
     return response
   }
 
-  private func signed(_ payload: JSONValue, for url: String) throws -> Bytes {
+  private func signedRequestBody(_ payload: JSONValue, for url: String) throws -> Bytes {
     let identity: JSONValue =
       try accountURL.map { ["kid": .string($0)] } ?? ["jwk": JSONValue(parsing: Bytes(key.webKey))]
     let header = Base64.encodeURL(
-      Bytes(identity.merging(["alg": "ES256", "nonce": .text(nonce), "url": .string(url)]).text()))
+      Bytes(identity.merging(["alg": "ES256", "nonce": .optionalString(nonce), "url": .string(url)]).text()))
     let body = payload.isNull ? "" : Base64.encodeURL(Bytes(payload.text()))
     let signature = Base64.encodeURL(try key.sign(Bytes("\(header).\(body)")))
     let message: JSONValue = [

@@ -40,7 +40,7 @@ public struct CertificateIssuer: Sendable {
       for (order, state) in bound.value.decisions.takeOrders() {
         Task(executorPreference: client.loop) {
           let result = await placeOrder(order, in: state)
-          client.loop.submit { bound.value.decisions.finish(order, in: result) }
+          client.loop.submit { bound.value.decisions.finishOrder(order, in: result) }
         }
       }
     }
@@ -64,20 +64,20 @@ public struct CertificateIssuer: Sendable {
   /// Returns the state after the attempt.
   private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
     var state = state
-    if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheck(order.hosts) {
-      state.selfCheckFailed(reason, at: Machine.wallTime())
+    if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheckFailureReason(order.hosts) {
+      state.recordSelfCheckFailure(reason, at: Machine.wallTime())
       return state
     }
     var failure: String?
     do {
-      state.begin(at: Machine.wallTime())
+      state.beginAttempt(at: Machine.wallTime())
       try await client.perform(state.write)
-      try await issue(order, &state)
-      state.succeeded()
+      try await issueCertificate(order, &state)
+      state.recordSuccess()
     } catch {
       let sessionFailure = error as? ACMESession.Failure
       failure = "\(error)"
-      state.failed(
+      state.recordFailure(
         "\(error)", isValidation: sessionFailure?.isValidation == true,
         retryAfter: sessionFailure?.retryAfter,
         at: Machine.wallTime())
@@ -85,7 +85,7 @@ public struct CertificateIssuer: Sendable {
     logger.log(
       failure == nil ? .info : .warn, failure ?? "stored a certificate",
       ["hosts": order.hosts.joined(separator: ",")])
-    for write in [state.write] + order.events(failure: failure, at: Machine.wallTime()) {
+    for write in [state.write] + order.resultEventWrites(failure: failure, at: Machine.wallTime()) {
       do { try await client.perform(write) } catch {
         logger.warn("cannot record the result of an order", ["error": error])
       }
@@ -94,7 +94,7 @@ public struct CertificateIssuer: Sendable {
   }
 
   /// Requests a challenge as the CA would, and returns the reason if that fails.
-  private func selfCheck(_ hosts: [String]) async -> String? {
+  private func selfCheckFailureReason(_ hosts: [String]) async -> String? {
     let token = Hex.encode(SecureRandom.bytes(16))
     for host in hosts {
       do {
@@ -109,13 +109,13 @@ public struct CertificateIssuer: Sendable {
     return nil
   }
 
-  private func issue(_ order: CertificateOrder, _ state: inout OrderState) async throws {
+  private func issueCertificate(_ order: CertificateOrder, _ state: inout OrderState) async throws {
     let key = try state.pending.map { try PrivateKey(pem: Bytes($0.key)) } ?? PrivateKey.generate()
     // A certificate that cannot be stored would still count against the CA's weekly limit.
-    try await client.perform(order.write(chain: Bytes(), key: key.pem()).dryRun)
+    try await client.perform(order.secretWrite(chain: Bytes(), key: key.pem()).dryRun)
     var session = try await ACMESession(server: server, email: email, key: accountKey(), http: http)
     let url = try await session.findOrder(at: state.pending?.url, for: order.hosts)
-    state.pending = OrderState.Pending(url: url, key: try key.pem().text)
+    state.pending = OrderState.PendingOrder(url: url, key: try key.pem().text)
     try await client.perform(state.write)
     let chain = try await session.completeOrder(
       at: url, request: ACMEKey(key).certificateRequest(for: order.hosts))
@@ -125,7 +125,7 @@ public struct CertificateIssuer: Sendable {
       state.pending = nil
       throw ACMESession.Failure("the CA returned a certificate for another key or other hosts")
     }
-    try await client.perform(order.write(chain: chain, key: key.pem()))
+    try await client.perform(order.secretWrite(chain: chain, key: key.pem()))
   }
 
   private func accountKey() async throws -> ACMEKey {

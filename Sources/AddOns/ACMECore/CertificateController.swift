@@ -36,57 +36,57 @@ public struct CertificateController: Controller {
     exchange(&due, with: [])
   }
 
-  public mutating func finish(_ order: CertificateOrder, in state: OrderState) {
+  public mutating func finishOrder(_ order: CertificateOrder, in state: OrderState) {
     running.remove(order.secret)
     states[order.secret] = state
   }
 
   /// The orders that have failed repeatedly.
-  public var problems: [Problem] {
+  public var problems: [OperationalProblem] {
     states.compactMap { key, state in
       guard state.attempts >= 2, let failure = state.failure else { return nil }
-      return Problem(
+      return OperationalProblem(
         .certificateOrder,
-        subject: Problem.subject("secret", namespace: key.namespace, name: key.name),
+        subject: OperationalProblem.objectSubject("secret", namespace: key.namespace, name: key.name),
         "cannot obtain the certificate for secret/\(key.name) in namespace \(key.namespace): "
           + failure,
         fix: "the next attempt is at \(state.nextAttempt.rfc3339); see 'keelson help acme'")
     }.sorted { $0.subject < $1.subject }
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .secret { return [.object(key)] }
     let kinds = [Kind.ingress, GatewayAPI.gateway]
     let users =
       kinds.contains(key.kind)
       ? [old, new].compactMap(\.self) : kinds.flatMap { cache.view.objects($0) }
-    return users.flatMap(CertificateOrder.requests).map { .object($0.secret) }
+    return users.flatMap(CertificateOrder.requestedCertificates).map { .object($0.secret) }
   }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    var step = ControllerStep()
+    var step = ReconcileResult()
     guard case .key(.object(let key)) = key else { return step }
     let order = CertificateOrder(key, server: server, in: cache.view)
     let soon = WallTime(milliseconds: now.milliseconds + 500)
     step.plans["events"] = order.problems.filter { reported[key]?.contains($0) != true }.flatMap {
-      order.events(failure: $0, at: now)
+      order.resultEventWrites(failure: $0, at: now)
     }
     reported[key] = order.problems.isEmpty ? nil : order.problems
     let renewal = order.currentChain.flatMap { inspect($0, order.hosts) }.map {
       WallTime(milliseconds: ($0.lowerBound.milliseconds + 2 * $0.upperBound.milliseconds) / 3)
     }
     guard !running.contains(key) else {
-      step.wake(at: soon)
+      step.requeue(at: soon)
       return step
     }
     guard !order.hosts.isEmpty, renewal ?? now <= now else {
-      if states.removeValue(forKey: key) != nil || OrderState.stored(key, in: cache.view) != nil {
-        step.plans["state"] = [OrderState.removal(for: key)]
+      if states.removeValue(forKey: key) != nil || OrderState.storedState(key, in: cache.view) != nil {
+        step.plans["state"] = [OrderState.removalWrite(for: key)]
       }
-      if let renewal, renewal > now { step.wake(at: renewal) }
+      if let renewal, renewal > now { step.requeue(at: renewal) }
       return step
     }
     let state =
@@ -97,7 +97,7 @@ public struct CertificateController: Controller {
       running.insert(key)
       due.append((order, state))
     }
-    step.wake(at: max(state.nextAttempt, soon))
+    step.requeue(at: max(state.nextAttempt, soon))
     return step
   }
 }

@@ -23,10 +23,10 @@ public struct CertificateOrder: Sendable {
   init(_ secret: ObjectKey, server: String, in view: ClusterView) {
     (self.secret, self.server, stored) = (secret, server, view[secret])
     users = view.members(of: .ingresses(referencing: secret)).filter {
-      ACMENames.isRequested(by: $0) && $0.meta.namespace == secret.namespace
+      ACMENames.areCertificatesRequested(by: $0) && $0.meta.namespace == secret.namespace
         && Self.usesKeelsonClass($0, in: view)
     }
-    let requestedHosts = users.flatMap(Self.requests).filter { $0.secret == secret }.flatMap(
+    let requestedHosts = users.flatMap(Self.requestedCertificates).filter { $0.secret == secret }.flatMap(
       \.hosts)
     guard !requestedHosts.isEmpty else { return }
     guard stored == nil || stored?.meta.annotations[Self.managedAnnotation] != nil else {
@@ -48,20 +48,20 @@ public struct CertificateOrder: Sendable {
 
   private static func usesKeelsonClass(_ object: StoredObject, in view: ClusterView) -> Bool {
     if object.objectKey?.kind == .ingress {
-      return IngressClasses.find(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
+      return IngressClasses.findClass(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
         == true
     }
-    return GatewayAPI.ownClass(of: object, in: view) != nil
+    return GatewayAPI.keelsonGatewayClass(of: object, in: view) != nil
   }
 
   /// Returns the certificates that an Ingress or a Gateway requests.
-  static func requests(of object: StoredObject) -> [(secret: ObjectKey, hosts: [String])] {
-    guard ACMENames.isRequested(by: object) else { return [] }
+  static func requestedCertificates(of object: StoredObject) -> [(secret: ObjectKey, hosts: [String])] {
+    guard ACMENames.areCertificatesRequested(by: object) else { return [] }
     let namespace = object.meta.namespace
     guard object.objectKey?.kind == .ingress else {
       return (object.json["spec"]?["listeners"]?.array ?? []).compactMap { listener in
         listener["tls"]?["certificateRefs"]?[0].flatMap {
-          GatewayAPI.key($0, of: .secret, from: namespace)
+          GatewayAPI.referencedKey($0, of: .secret, from: namespace)
         }
         .map { ($0, [listener["hostname"]?.string ?? ""]) }
       }
@@ -69,7 +69,7 @@ public struct CertificateOrder: Sendable {
     let spec = NetworkingV1.Ingress(object).spec
     let ruleHosts = spec.rules.map(\.host)
     return spec.tls.compactMap { entry in
-      PodSources.key(.secret, entry.secretName, in: namespace).map {
+      PodConfigSources.key(.secret, entry.secretName, in: namespace).map {
         ($0, entry.hosts.isEmpty ? ruleHosts : entry.hosts)
       }
     }
@@ -85,11 +85,11 @@ public struct CertificateOrder: Sendable {
   }
 
   /// Returns the write that stores a certificate. It fails if someone else has replaced the Secret.
-  public func write(chain: Bytes, key: Bytes) -> APIWrite {
+  public func secretWrite(chain: Bytes, key: Bytes) -> APIWrite {
     let address = ObjectAddress("v1", "Secret", namespace: secret.namespace, name: secret.name)
     let fields: JSONValue = [
       "metadata": [
-        "annotations": [Self.managedAnnotation: .string(server)], "uid": .text(stored?.meta.uid),
+        "annotations": [Self.managedAnnotation: .string(server)], "uid": .optionalString(stored?.meta.uid),
       ],
       "type": "kubernetes.io/tls",
       "data": ["tls.crt": .string(Base64.encode(chain)), "tls.key": .string(Base64.encode(key))],
@@ -98,10 +98,10 @@ public struct CertificateOrder: Sendable {
   }
 
   /// Returns the Events that report the result to the users of the Secret.
-  public func events(failure: String?, at now: WallTime) -> [APIWrite] {
+  public func resultEventWrites(failure: String?, at now: WallTime) -> [APIWrite] {
     let result = failure ?? "stored a certificate for \(hosts.joined(separator: ", "))"
     return users.map {
-      .event(
+      .createEvent(
         about: .object($0.json), reason: failure == nil ? "CertificateIssued" : "CertificateFailed",
         message: "secret/\(secret.name): \(result)".truncated(), isWarning: failure != nil, at: now)
     }

@@ -20,9 +20,9 @@ public struct OrderState: Equatable, Sendable {
   /// The reason why the last attempt failed.
   private(set) var failure: String?
   /// The order that the CA has accepted and not yet completed.
-  public var pending: Pending?
+  public var pending: PendingOrder?
 
-  public struct Pending: Equatable, Sendable {
+  public struct PendingOrder: Equatable, Sendable {
     public let url: String
     public let key: String
 
@@ -40,21 +40,21 @@ public struct OrderState: Equatable, Sendable {
   init(of order: CertificateOrder, in view: ClusterView, now: WallTime) {
     (secret, scope) = (order.secret, order.scope)
     nextAttempt = Self.time(now, plus: Self.delaySeconds[0])
-    guard let json = Self.stored(secret, in: view), json["name"]?.string == secret.name,
+    guard let json = Self.storedState(secret, in: view), json["name"]?.string == secret.name,
       json["scope"]?.string == scope
     else { return }
-    func number(_ name: String, max limit: Int64) -> Int64 {
+    func clampedInteger(_ name: String, max limit: Int64) -> Int64 {
       min(max(json[name]?.int64 ?? 0, 0), limit)
     }
-    attempts = Int(number("attempts", max: 1000))
-    validationFailures = Int(number("validationFailures", max: 1000))
+    attempts = Int(clampedInteger("attempts", max: 1000))
+    validationFailures = Int(clampedInteger("validationFailures", max: 1000))
     // The clock may have been wrong when the state was stored.
-    lastAttempt = WallTime(milliseconds: number("lastAttempt", max: now.milliseconds))
+    lastAttempt = WallTime(milliseconds: clampedInteger("lastAttempt", max: now.milliseconds))
     nextAttempt = WallTime(
-      milliseconds: number("nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
+      milliseconds: clampedInteger("nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
     failure = json["failure"]?.string
     if let url = json["url"]?.string, let key = json["key"]?.string {
-      pending = Pending(url: url, key: key)
+      pending = PendingOrder(url: url, key: key)
     }
   }
 
@@ -66,19 +66,19 @@ public struct OrderState: Equatable, Sendable {
     validationFailures >= 2 && now < Self.time(lastAttempt, plus: max(delaySeconds, 3600))
   }
 
-  public mutating func selfCheckFailed(_ reason: String, at now: WallTime) {
+  public mutating func recordSelfCheckFailure(_ reason: String, at now: WallTime) {
     (failure, nextAttempt) = (reason, Self.time(now, plus: 60))
   }
 
   /// Counts an attempt before it begins, so that it also counts if the process crashes.
-  public mutating func begin(at now: WallTime) {
+  public mutating func beginAttempt(at now: WallTime) {
     attempts += 1
     (lastAttempt, nextAttempt) = (now, Self.time(now, plus: delaySeconds))
   }
 
-  public mutating func succeeded() { (failure, pending, validationFailures) = (nil, nil, 0) }
+  public mutating func recordSuccess() { (failure, pending, validationFailures) = (nil, nil, 0) }
 
-  public mutating func failed(
+  public mutating func recordFailure(
     _ reason: String, isValidation: Bool, retryAfter: Duration?, at now: WallTime
   ) {
     failure = reason.truncated()
@@ -96,34 +96,34 @@ public struct OrderState: Equatable, Sendable {
   // MARK: - Persistence in the account's Secret
 
   public var write: APIWrite {
-    func number(_ value: some BinaryInteger) -> JSONValue { .number(JSONNumber(Int64(value))) }
+    func jsonNumber(_ value: some BinaryInteger) -> JSONValue { .number(JSONNumber(Int64(value))) }
     let json: JSONValue = [
-      "name": .string(secret.name), "scope": .string(scope), "attempts": number(attempts),
-      "validationFailures": number(validationFailures), "failure": .text(failure),
-      "lastAttempt": number(lastAttempt.milliseconds),
-      "nextAttempt": number(nextAttempt.milliseconds), "url": .text(pending?.url),
-      "key": .text(pending?.key),
+      "name": .string(secret.name), "scope": .string(scope), "attempts": jsonNumber(attempts),
+      "validationFailures": jsonNumber(validationFailures), "failure": .optionalString(failure),
+      "lastAttempt": jsonNumber(lastAttempt.milliseconds),
+      "nextAttempt": jsonNumber(nextAttempt.milliseconds), "url": .optionalString(pending?.url),
+      "key": .optionalString(pending?.key),
     ]
-    return Self.write(.string(Base64.encode(Bytes(json.text()))), for: secret)
+    return Self.statePatch(.string(Base64.encode(Bytes(json.text()))), for: secret)
   }
 
-  static func removal(for secret: ObjectKey) -> APIWrite { write(.null, for: secret) }
+  static func removalWrite(for secret: ObjectKey) -> APIWrite { statePatch(.null, for: secret) }
 
-  static func stored(_ secret: ObjectKey, in view: ClusterView) -> JSONValue? {
-    view[ACMENames.account]?.json["data"]?[field(for: secret)]?.string.flatMap(Base64.decode)
+  static func storedState(_ secret: ObjectKey, in view: ClusterView) -> JSONValue? {
+    view[ACMENames.account]?.json["data"]?[dataKey(for: secret)]?.string.flatMap(Base64.decode)
       .flatMap { try? JSONValue(parsing: $0) }
   }
 
-  private static func write(_ value: JSONValue, for secret: ObjectKey) -> APIWrite {
+  private static func statePatch(_ value: JSONValue, for secret: ObjectKey) -> APIWrite {
     let account = ACMENames.account
     return .patch(
       ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name),
-      ["data": .object(JSONObject([.init(name: field(for: secret), value: value)]))])
+      ["data": .object(JSONObject([.init(name: dataKey(for: secret), value: value)]))])
   }
 
   /// Returns the data key for the state. It uses a checksum, because a Secret's name may be too
   /// long for a key.
-  private static func field(for secret: ObjectKey) -> String {
+  private static func dataKey(for secret: ObjectKey) -> String {
     "order.\(secret.namespace)." + String(CRC32C.checksum(Bytes(secret.name)), radix: 16)
   }
 }

@@ -12,7 +12,7 @@ public struct AddOn: Sendable {
   public let summary: String
   public var settings: [AddOnSetting] = []
   /// The host programs that are packed into the add-on's image, together with Keelson itself.
-  public var packedPrograms: [PackedProgram] = []
+  public var packedPrograms: [PackagedHostProgram] = []
   /// The port that the add-on's process listens on. If it is in use, a free port is chosen.
   public var preferredPort: UInt16?
   /// The add-ons that are enabled first, and cannot be disabled before this add-on.
@@ -35,7 +35,7 @@ public struct AddOn: Sendable {
   }
 
   /// A host program and the Debian package that provides it.
-  public struct PackedProgram: Sendable {
+  public struct PackagedHostProgram: Sendable {
     public let name: String
     public let package: String
   }
@@ -69,5 +69,5 @@ public struct AddOn: Sendable {
     }
   }
 
-  public static func user(of name: String) -> String { "keelson:addon:\(name)" }
+  public static func userName(of name: String) -> String { "keelson:addon:\(name)" }
 }

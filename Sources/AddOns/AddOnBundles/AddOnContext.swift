@@ -17,7 +17,7 @@ public struct AddOnContext: Sendable {
   /// The nodes of this host. Only they have the add-on's image and directories.
   public var nodes: [String] = []
   public var image = Image()
-  public var components = Components()
+  public var components = ComponentAddresses()
   /// A random password that does not change until the add-on is disabled.
   public var password = ""
   /// The validated value of every setting of the add-on.
@@ -32,7 +32,7 @@ public struct AddOnContext: Sendable {
   }
 
   /// The addresses of the cluster's components, formatted for the flags of `keelson monitor`.
-  public struct Components: Sendable {
+  public struct ComponentAddresses: Sendable {
     /// The metrics endpoints that this host scrapes directly.
     public var targets: [String] = []
     /// The metrics endpoints that are scraped through the node agents.

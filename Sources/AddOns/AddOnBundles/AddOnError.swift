@@ -17,16 +17,16 @@ public enum AddOnError: Error, Hashable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .unknownAddOn(let name, let known):
-      "unknown add-on \"\(name)\"; available add-ons: \(Self.list(known))"
+      "unknown add-on \"\(name)\"; available add-ons: \(Self.commaSeparatedList(known))"
     case .builtInFeature(let name, let advice): "\"\(name)\" is built in, not an add-on; \(advice)"
     case .notAnAssignment(let text): "--set \(text): expected KEY=VALUE"
     case .unknownSetting(let name, let known):
-      "unknown setting \"\(name)\"; available settings: \(Self.list(known))"
+      "unknown setting \"\(name)\"; available settings: \(Self.commaSeparatedList(known))"
     case .invalidSetting(let assignment, let expected):
       "--set \(assignment): the value must be \(expected)"
     case .nameConflict(let objects):
       "existing objects have the same names as objects of the add-on; delete or rename them: "
-        + Self.list(objects.map(\.description))
+        + Self.commaSeparatedList(objects.map(\.description))
     case .beingDeleted(let object):
       "\(object) is being deleted; try again after the deletion completes"
     case .newerVersionEnabled(let version, let available):
@@ -37,7 +37,7 @@ public enum AddOnError: Error, Hashable, CustomStringConvertible {
     }
   }
 
-  private static func list(_ names: [String]) -> String {
+  private static func commaSeparatedList(_ names: [String]) -> String {
     names.isEmpty ? "none" : names.joined(separator: ", ")
   }
 }

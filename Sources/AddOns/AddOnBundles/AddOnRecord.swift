@@ -56,10 +56,10 @@ public struct AddOnRecord: Hashable, Sendable {
     let fields: JSONValue = [
       "format": Self.format, "version": .number(JSONNumber(Int64(version))),
       "state": .string(state.rawValue), "host": .string(host),
-      "choices": JSONValue(stringMap: choices), "objects": .array(objects.map { $0.object() }),
+      "choices": JSONValue(stringMap: choices), "objects": .array(objects.map { $0.makeObject() }),
       "healthPath": healthPath.map(JSONValue.string) ?? .null,
     ]
-    return Self.address(of: name).object(["data": ["record": .string(fields.text())]])
+    return Self.address(of: name).makeObject(["data": ["record": .string(fields.text())]])
       .labelled(for: name)
   }
 }

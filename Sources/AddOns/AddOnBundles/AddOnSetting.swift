@@ -5,24 +5,24 @@ public struct AddOnSetting: Sendable {
   public let name: String
   public let defaultValue: String
   public let help: String
-  let format: Format
+  let format: ValueFormat
 
-  struct Format: Sendable {
+  struct ValueFormat: Sendable {
     /// Completes the sentence "The value must be ...".
     let description: String
     let accepts: @Sendable (String) -> Bool
 
-    static let duration = Format(description: "a duration from 1s to 87600h, such as 90m") { text in
+    static let duration = ValueFormat(description: "a duration from 1s to 87600h, such as 90m") { text in
       Duration(goText: text).map { $0 >= .seconds(1) && $0 <= .seconds(87_600 * 3600) } ?? false
     }
 
-    static let size = Format(description: "a whole number of Mi, Gi or Ti, such as 20Gi") { text in
+    static let size = ValueFormat(description: "a whole number of Mi, Gi or Ti, such as 20Gi") { text in
       ["Mi", "Gi", "Ti"].contains(text.suffix(2))
         && (1..<1_000_000).contains(Int(text.dropLast(2)) ?? 0)
     }
 
-    func or(_ word: String) -> Format {
-      Format(description: "\(description), or \(word)") { $0 == word || accepts($0) }
+    func alsoAccepting(_ word: String) -> ValueFormat {
+      ValueFormat(description: "\(description), or \(word)") { $0 == word || accepts($0) }
     }
   }
 }
@@ -31,7 +31,7 @@ extension AddOn {
   /// Returns the user's settings after applying `assignments`, each of which is `KEY=VALUE`. An
   /// empty value restores the default. Earlier settings that are invalid in this version are
   /// dropped.
-  public func choices(
+  public func userSettings(
     after assignments: [String], earlier: [String: String]
   ) throws(AddOnError) -> [String: String] {
     var choices = earlier.filter { setting($0.key)?.format.accepts($0.value) == true }
@@ -51,7 +51,7 @@ extension AddOn {
   }
 
   /// Returns the user's settings, with defaults for the unset ones.
-  public func values(with choices: [String: String]) -> [String: String] {
+  public func effectiveSettings(with choices: [String: String]) -> [String: String] {
     Dictionary(
       uniqueKeysWithValues: settings.map { ($0.name, choices[$0.name] ?? $0.defaultValue) })
   }

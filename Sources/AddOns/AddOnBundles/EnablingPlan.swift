@@ -2,7 +2,7 @@ public import JSON
 public import KubeClientCore
 
 /// The changes that make a cluster's objects match an add-on's bundle.
-public struct EnablingPlan: Sendable {
+public struct AddOnEnablePlan: Sendable {
   /// The objects to apply, in order. They have the add-on's label.
   public private(set) var applied: [(address: ObjectAddress, object: JSONValue)] = []
   /// The existing namespaces and definitions that the add-on did not create. They are used
@@ -45,7 +45,7 @@ public struct EnablingPlan: Sendable {
 extension AddOnRecord {
   /// Records that a plan is about to be executed. Both old and new objects may exist during
   /// execution.
-  public mutating func begin(_ plan: EnablingPlan, on host: String) {
+  public mutating func recordStart(_ plan: AddOnEnablePlan, on host: String) {
     self.host = host
     state = .enabling
     version = plan.version
@@ -54,8 +54,8 @@ extension AddOnRecord {
 
   /// Records that a plan was executed, except that the objects in `retained` could not be pruned.
   /// The settings are stored only now, after the API has accepted the resulting objects.
-  public mutating func finish(
-    _ plan: EnablingPlan, keeping retained: [ObjectAddress], choices: [String: String]
+  public mutating func recordCompletion(
+    _ plan: AddOnEnablePlan, keeping retained: [ObjectAddress], choices: [String: String]
   ) {
     self.choices = choices
     state = .enabled

@@ -19,11 +19,11 @@ extension ObjectAddress {
   }
 
   private func unhealthyReason(ofWorkload object: JSONValue) -> String? {
-    func status(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
-    guard status("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
-      status("updatedReplicas") == status("replicas")
+    func statusInteger(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
+    guard statusInteger("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
+      statusInteger("updatedReplicas") == statusInteger("replicas")
     else { return "\(self) is rolling out" }
-    let (ready, desired) = (status("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
+    let (ready, desired) = (statusInteger("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
     return ready >= max(1, desired) ? nil : "\(self) has \(ready) of \(desired) pods ready"
   }
 }

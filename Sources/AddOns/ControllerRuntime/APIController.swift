@@ -22,7 +22,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
-    host = ControllerHost(decisions, seed: Machine.randomWord())
+    host = ControllerHost(decisions, seed: Machine.randomUInt64())
     self.client = client
     self.logger = logger
   }
@@ -39,7 +39,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   public func start() {
     for collection in decisions.collections {
-      spawn { client, bound in
+      spawnTask { client, bound in
         for await event in client.watchCollection(collection.path) {
           bound.value.handle(event, of: collection)
         }
@@ -48,9 +48,9 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   }
 
   /// Queues the key `everything`.
-  public func wake() {
-    host.add(.everything)
-    schedule()
+  public func requestFullReconcile() {
+    host.enqueue(.everything)
+    scheduleReconcile()
   }
 
   /// Stores the response to a write in the cache, so that the next decision sees it.
@@ -65,12 +65,12 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
       return logger.warn("watch failed", ["path": collection.path, "error": failure])
     }
     host.handle(event, of: collection)
-    schedule()
+    scheduleReconcile()
   }
 
-  private func schedule() {
+  private func scheduleReconcile() {
     let now = Machine.now()
-    guard let due = host.nextDue(now: now) else { return }
+    guard let due = host.nextReconcileTime(now: now) else { return }
     let time = max(due, now, pausedUntil)
     if let next {
       guard time < next.time else { return }
@@ -82,7 +82,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private func reconcile() {
     next = nil
     let startTime = Machine.now()
-    let effects = host.reconcile(at: Moment(instant: startTime, wall: Machine.wallTime()))
+    let effects = host.reconcile(at: ClockReading(instant: startTime, wall: Machine.wallTime()))
     let now = Machine.now()
     pausedUntil = now + (now - startTime)
     for effect in effects {
@@ -91,26 +91,26 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
       case .query(let query, let key): send(query, of: key)
       }
     }
-    schedule()
+    scheduleReconcile()
     afterDecision()
   }
 
   private func send(_ writes: [APIWrite], for subject: String, of key: WorkKey) {
-    spawn { client, bound in
+    spawnTask { client, bound in
       do throws(APIFailure) {
         for write in writes {
           if let object = try await client.perform(write) {
             bound.value.recordWrite(result: object)
           }
         }
-        bound.value.planEnded(subject, of: key, failure: nil)
+        bound.value.handlePlanEnd(subject, of: key, failure: nil)
       } catch {
-        bound.value.planEnded(subject, of: key, failure: error)
+        bound.value.handlePlanEnd(subject, of: key, failure: error)
       }
     }
   }
 
-  private func planEnded(_ subject: String, of key: WorkKey, failure: APIFailure?) {
+  private func handlePlanEnd(_ subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure {
       // A conflict only means that the cache was stale.
       let level: LogLevel = failure.status == 409 ? .debug : .warn
@@ -118,18 +118,18 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
         level, "write request to the API server failed", ["subject": subject, "error": failure])
     }
     host.planEnded(for: subject, of: key, failure: failure, now: Machine.now())
-    schedule()
+    scheduleReconcile()
   }
 
   private func send(_ query: APIQuery, of key: WorkKey) {
-    spawn { client, bound in
+    spawnTask { client, bound in
       let response = await client.fetch(query)
       bound.value.host.handle(response, to: query, of: key)
-      bound.value.schedule()
+      bound.value.scheduleReconcile()
     }
   }
 
-  private func spawn(
+  private func spawnTask(
     _ work: @escaping @Sendable (APIClient, LoopBound<APIController>) async -> Void
   ) {
     let bound = LoopBound(self, on: client.loop)

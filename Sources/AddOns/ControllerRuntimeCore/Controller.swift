@@ -14,11 +14,11 @@ public protocol Controller {
 
   /// Returns the keys to reconcile after an object was added, changed or removed. The cache
   /// includes the change. The default is `everything`, which is also reconciled once at the start.
-  func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey]
+  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey]
 
   /// Called after a change, after a response, and at the `wakeTime` of the key's last step.
   mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
 
   /// Receives the response to a query of a key's step. A status other than 2xx is a failure.
   mutating func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
@@ -28,7 +28,7 @@ public protocol Controller {
 }
 
 extension Controller {
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     [.everything]
   }
 
@@ -38,7 +38,7 @@ extension Controller {
 }
 
 /// The result of reconciling one key.
-public struct ControllerStep: Equatable, Sendable {
+public struct ReconcileResult: Equatable, Sendable {
   /// The writes for each subject, such as an object's path. A plan's writes are sent in order,
   /// until one fails. The plans of different subjects run concurrently.
   public var plans: [String: [APIWrite]] = [:]
@@ -49,5 +49,5 @@ public struct ControllerStep: Equatable, Sendable {
 
   public init() {}
 
-  public mutating func wake(at time: WallTime) { wakeTime = min(time, wakeTime ?? time) }
+  public mutating func requeue(at time: WallTime) { wakeTime = min(time, wakeTime ?? time) }
 }

@@ -90,7 +90,7 @@ public struct ControllerCache: Sendable {
 extension FollowedCollection {
   /// The kind under which a view holds the objects.
   public var storeKind: Kind {
-    Kind.stored(apiVersion: apiVersion, name: kind)
+    Kind.storedKind(apiVersion: apiVersion, name: kind)
       ?? Kind(
         customGroup: String(apiVersion.prefix { $0 != "/" }), name: kind,
         plural: address(of: "").plural, isNamespaced: true)

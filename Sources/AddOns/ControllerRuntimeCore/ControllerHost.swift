@@ -19,7 +19,7 @@ public struct ControllerHost<Decisions: Controller> {
   public var decisions: Decisions
   public private(set) var cache = ControllerCache()
   private var queue = WorkQueue<WorkKey>(informers: 0) { $0.namespace }
-  private var schedule = PlanSchedule()
+  private var schedule = WritePlanScheduler()
   private var openQueries: Set<APIQuery> = []
   private var random: PRNG
 
@@ -31,7 +31,7 @@ public struct ControllerHost<Decisions: Controller> {
 
   public var hasListed: Bool { decisions.collections.allSatisfy(cache.hasListed) }
 
-  public mutating func add(_ key: WorkKey) { queue.add(key) }
+  public mutating func enqueue(_ key: WorkKey) { queue.add(key) }
 
   public mutating func handle(_ event: CollectionChange, of collection: FollowedCollection) {
     let wasListed = hasListed
@@ -42,7 +42,7 @@ public struct ControllerHost<Decisions: Controller> {
       changes = decisions.collections.flatMap { cache.view.objects($0.storeKind) }.map { (nil, $0) }
     }
     for (old, new) in changes {
-      for key in decisions.keys(old: old, new: new, in: cache) { queue.add(key) }
+      for key in decisions.keysToReconcile(old: old, new: new, in: cache) { queue.add(key) }
     }
     if case .listed = event { queue.add(.everything) }
   }
@@ -61,19 +61,19 @@ public struct ControllerHost<Decisions: Controller> {
     for subject: String, of key: WorkKey, failure: APIFailure?, now: Instant
   ) {
     decisions.planEnded(for: subject, of: key, failure: failure)
-    if schedule.end(subject, of: key, hasFailed: failure != nil, now: now, random: &random) {
+    if schedule.endPlan(subject, of: key, hasFailed: failure != nil, now: now, random: &random) {
       queue.add(key)
     }
   }
 
   /// Returns when `reconcile` must be called next, or nil if only an event can give it work.
-  public func nextDue(now: Instant) -> Instant? {
+  public func nextReconcileTime(now: Instant) -> Instant? {
     guard hasListed else { return nil }
     return queue.depth > 0 || schedule.hasWaitingKey ? now : queue.nextDue
   }
 
   /// Reconciles up to 64 keys, so that watches and responses are not kept waiting.
-  public mutating func reconcile(at now: Moment) -> [Effect] {
+  public mutating func reconcile(at now: ClockReading) -> [Effect] {
     guard hasListed else { return [] }
     queue.runTimers(now.instant)
     var effects: [Effect] = []
@@ -85,10 +85,10 @@ public struct ControllerHost<Decisions: Controller> {
     return effects
   }
 
-  private mutating func reconcile(_ key: WorkKey, at now: Moment) -> [Effect] {
+  private mutating func reconcile(_ key: WorkKey, at now: ClockReading) -> [Effect] {
     let step = decisions.reconcile(key, in: cache, now: now.wall)
     let plans = step.plans.filter { !$0.value.isEmpty }
-    let (started, retryTime) = schedule.start(Set(plans.keys), of: key, now: now.instant)
+    let (started, retryTime) = schedule.startPlans(Set(plans.keys), of: key, now: now.instant)
     // The wall clock may be set meanwhile, so it is read again within a minute.
     let wait = step.wakeTime.map {
       Duration.milliseconds(min(max($0.milliseconds - now.wall.milliseconds, 1), 60_000))

@@ -5,7 +5,7 @@ import ReconcilerKit
 ///
 /// A subject has one plan running at a time, and backs off after a failure. A plan that cannot
 /// start is dropped, since it would be stale later, and its key is reconciled again.
-struct PlanSchedule: Sendable {
+struct WritePlanScheduler: Sendable {
   private var subjects: [WorkKey: [String: State]] = [:]
   private var runningCount = 0
   /// The keys with a plan that was dropped because too many were running.
@@ -24,7 +24,7 @@ struct PlanSchedule: Sendable {
   static let runningMax = 16
 
   /// Returns the subjects whose plans start, and when the first backoff among the others ends.
-  mutating func start(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
+  mutating func startPlans(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
     started: [String], retryTime: Instant?
   ) {
     var states = (subjects[key] ?? [:]).filter { $1.isRunning || requested.contains($0) }
@@ -45,7 +45,7 @@ struct PlanSchedule: Sendable {
   }
 
   /// Records the end of a plan. Returns whether its key must be reconciled again.
-  mutating func end(
+  mutating func endPlan(
     _ subject: String, of key: WorkKey, hasFailed: Bool, now: Instant, random: inout PRNG
   ) -> Bool {
     guard let state = subjects[key]?.removeValue(forKey: subject), state.isRunning else {

@@ -15,31 +15,31 @@ public enum CertificateReport: Sendable {
   func json(_ check: Check) throws(Errno) -> JSONValue {
     let rows: [JSONValue] =
       switch self {
-      case .directory(let path): try Self.rows(below: path, prefix: "", check)
-      case .files(let paths): paths.flatMap { Self.rows(ofFile: $0, named: $0, check) }
+      case .directory(let path): try Self.certificateRows(below: path, prefix: "", check)
+      case .files(let paths): paths.flatMap { Self.certificateRows(ofFile: $0, named: $0, check) }
       }
     return ["host": .string(try Machine.hostName()), "certificates": .array(rows)]
   }
 
-  private static func rows(below directory: String, prefix: String, _ check: Check) throws(Errno)
+  private static func certificateRows(below directory: String, prefix: String, _ check: Check) throws(Errno)
     -> [JSONValue]
   {
     var found: [JSONValue] = []
     for entry in try Files.list(directory).sorted() {
       let path = "\(directory)/\(entry)"
       if entry.hasSuffix(".crt") {
-        found += rows(ofFile: path, named: prefix + entry.dropLast(".crt".count), check)
+        found += certificateRows(ofFile: path, named: prefix + entry.dropLast(".crt".count), check)
       } else if Files.exists(path + "/.") {
-        found += try rows(below: path, prefix: "\(prefix)\(entry)/", check)
+        found += try certificateRows(below: path, prefix: "\(prefix)\(entry)/", check)
       }
     }
     return found
   }
 
   /// The file of a CA holds two certificates during a rollover.
-  private static func rows(ofFile path: String, named name: String, _ check: Check) -> [JSONValue] {
+  private static func certificateRows(ofFile path: String, named name: String, _ check: Check) -> [JSONValue] {
     do {
-      let certificates = try Certificate.all(inPEM: Files.read(path))
+      let certificates = try Certificate.parseAll(inPEM: Files.read(path))
       let latest = certificates.filter { $0.isSigned(by: $0) }.max { $0.notAfter < $1.notAfter }
       return certificates.map { certificate -> JSONValue in
         // A CA may come close to its expiry if its successor already exists.

@@ -20,7 +20,7 @@ struct CredentialVault: Sendable {
   func put(
     _ credentials: DashboardCredentials, under secret: String, owner: String, for seconds: Int64
   ) async throws {
-    let text = credentials.expiring(seconds: seconds, from: Machine.wallTime()).encoded
+    let text = credentials.withLifetime(seconds: seconds, from: Machine.wallTime()).encoded
     guard text.count <= Self.entryBytesMax else {
       throw APIStatus(
         431, "", "credentials for the dashboard must not exceed \(Self.entryBytesMax) bytes")

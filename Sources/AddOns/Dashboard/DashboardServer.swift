@@ -12,14 +12,14 @@ public import StoreClient
 /// The dashboard reads and changes objects through the Kubernetes API. These routes add what that
 /// API lacks.
 public struct DashboardServer: DashboardService {
-  private let sessions: Sessions
+  private let sessions: DashboardSessions
   private let members: MemberStatusCache
   private let certificates: CertificateReport
   private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
-  private let why: WhyReport
+  private let why: WhyCommandReport
   private let plan: PlanReport
-  private let keys: KeyReport
+  private let keys: StoreKeysReport
 
   /// `certificateCheck` determines the state of each certificate in `certificates`, which
   /// `/page/api/certificates` returns. `status` returns the output of `keelson status -o json`, and
@@ -31,24 +31,24 @@ public struct DashboardServer: DashboardService {
     certificateCheck: @escaping CertificateReport.Check,
     status: (@Sendable () async throws -> Bytes)?,
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
-    explain: @escaping @Sendable (Evidence) async throws -> Explanation,
+    explain: @escaping @Sendable (ExplanationInputs) async throws -> Explanation,
     plan: @escaping @Sendable (DashboardRequest) async throws -> JSONValue
   ) {
     self.plan = PlanReport(plan: plan)
-    keys = KeyReport(store: store)
-    sessions = Sessions(store: store)
+    keys = StoreKeysReport(store: store)
+    sessions = DashboardSessions(store: store)
     members = MemberStatusCache(store: store, connect: connect)
     self.certificates = certificates
     self.certificateCheck = certificateCheck
     self.status = status.map(StatusReport.init)
-    why = WhyReport(explain: explain)
+    why = WhyCommandReport(explain: explain)
   }
 
   public func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest {
     do {
       return try await sessions.credentials(of: request).applied(to: request)
     } catch {
-      throw Self.status(of: error)
+      throw Self.apiStatus(of: error)
     }
   }
 
@@ -57,7 +57,7 @@ public struct DashboardServer: DashboardService {
     do {
       response = try await route(context)
     } catch {
-      response = Self.status(of: error).response
+      response = Self.apiStatus(of: error).response
     }
     for field in DashboardAsset.securityFields { response.fields.append(field) }
     return response
@@ -73,16 +73,16 @@ public struct DashboardServer: DashboardService {
     case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: context))
     case ("POST", "/page/api/plan"): return APIResponse(json: try await plan.json(for: context))
     case ("GET", "/page/api/definitions"):
-      return APIResponse(json: try DefinitionReport.json(for: context))
+      return APIResponse(json: try CustomKindsReport.json(for: context))
     case ("GET", "/page/api/keys"): return APIResponse(json: try await keys.json(for: context))
     case ("GET", "/page/api/store"):
-      try context.check(AccessAttributes(verb: "get", .path(path)))
-      return APIResponse(json: try await members.json())
+      try context.requirePermission(AccessAttributes(verb: "get", .path(path)))
+      return APIResponse(json: try await members.statusRows())
     case ("GET", "/page/api/certificates"):
-      try context.check(AccessAttributes(verb: "get", .path(path)))
+      try context.requirePermission(AccessAttributes(verb: "get", .path(path)))
       return APIResponse(json: try certificates.json(certificateCheck))
     case ("GET", "/page/api/status"):
-      try context.check(AccessAttributes(verb: "get", .path(path)))
+      try context.requirePermission(AccessAttributes(verb: "get", .path(path)))
       guard let status else {
         throw APIStatus(404, "NotFound", "the cluster status requires the flag --cluster-dir")
       }
@@ -95,7 +95,7 @@ public struct DashboardServer: DashboardService {
     }
   }
 
-  private static func status(of error: any Error) -> APIStatus {
+  private static func apiStatus(of error: any Error) -> APIStatus {
     error as? APIStatus ?? APIStatus(503, "ServiceUnavailable", "\(error)")
   }
 }

@@ -7,15 +7,15 @@ import Registry
 /// Serves `/page/api/definitions`: the custom kinds, for a user who may not list their definitions.
 ///
 /// It has only the names, versions and schemas, which discovery and OpenAPI show to the same users.
-enum DefinitionReport {
+enum CustomKindsReport {
   static func json(for context: DashboardRequest) throws(APIStatus) -> JSONValue {
-    try context.check(AccessAttributes(verb: "get", .path("/openapi/v3")))
+    try context.requirePermission(AccessAttributes(verb: "get", .path("/openapi/v3")))
     let items = context.view.objects(.customResourceDefinition).map { definition -> JSONValue in
       var json = definition.json
       json["metadata"] = [
         "name": .string(definition.meta.name), "uid": .string(definition.meta.uid),
       ]
-      json.edit("spec") { $0["conversion"] = nil }
+      json.editMember("spec") { $0["conversion"] = nil }
       return .object(json)
     }
     return ["items": .array(items)]

@@ -15,14 +15,14 @@ actor MemberStatusCache {
   }
 
   /// Returns a row for each member, in no particular order. It does not need quorum.
-  func json() async throws -> JSONValue {
+  func statusRows() async throws -> JSONValue {
     let members = try await store.memberList(linearizable: false).members
     for urls in Set(clients.keys).subtracting(members.map(\.clientURLs)) {
       await clients.removeValue(forKey: urls)?.close()
     }
     // Query all members concurrently, so that their indexes are comparable.
     let rows = await withTaskGroup(of: JSONValue.self) { group in
-      for member in members { group.addTask { await self.row(of: member) } }
+      for member in members { group.addTask { await self.statusRow(of: member) } }
       var rows: [JSONValue] = []
       for await row in group { rows.append(row) }
       return rows
@@ -30,7 +30,7 @@ actor MemberStatusCache {
     return ["members": .array(rows)]
   }
 
-  private func row(of member: Member) async -> JSONValue {
+  private func statusRow(of member: Member) async -> JSONValue {
     var row = JSONObject()
     row["id"] = .string(String(member.id, radix: 16))
     row["name"] = .string(member.name)

@@ -13,7 +13,7 @@ actor PlanReport {
   init(plan: @escaping @Sendable (DashboardRequest) async throws -> JSONValue) { self.plan = plan }
 
   func json(for context: DashboardRequest) async throws -> JSONValue {
-    try context.check(AccessAttributes(verb: "get", .path("/openapi/v3")))
+    try context.requirePermission(AccessAttributes(verb: "get", .path("/openapi/v3")))
     guard requestCount < Self.requestsMax else {
       throw APIStatus(
         429, "TooManyRequests", "\(Self.requestsMax) plans are already in progress; try again later"

@@ -21,14 +21,14 @@ struct SessionQuota: Sendable {
 
   /// Returns the owner identifier against which a user's entries count. Throws 429 if the quota is
   /// exhausted.
-  func admit(_ user: UserInfo) async throws -> String {
+  func admittedOwnerID(_ user: UserInfo) async throws -> String {
     // A team can create any number of service accounts.
     let namespace = user.name.removingPrefix("system:serviceaccount:")?.split(atFirst: ":")?.before
     let name =
       namespace.map { "the service accounts of the namespace \($0)" } ?? "the user \(user.name)"
     let owner = String(Hex.encode(Digest.hash(Bytes(name), .sha256)).prefix(Self.ownerLength))
-    let own = try await count(Self.prefix + owner + "/")
-    let others = user.groups.contains("system:masters") ? 0 : try await count(Self.prefix) - own
+    let own = try await countKeys(Self.prefix + owner + "/")
+    let others = user.groups.contains("system:masters") ? 0 : try await countKeys(Self.prefix) - own
     guard own * Self.shareDivisor < Self.entriesMax - others - own else {
       throw APIStatus(
         429, "TooManyRequests",
@@ -41,7 +41,7 @@ struct SessionQuota: Sendable {
   /// Returns the key that counts an entry for its owner.
   static func key(owner: String, lease: Int64) -> Bytes { Bytes("\(prefix)\(owner)/\(lease)") }
 
-  private func count(_ prefix: String) async throws -> Int64 {
+  private func countKeys(_ prefix: String) async throws -> Int64 {
     var request = RangeRequest(prefix: Bytes(prefix))
     request.countOnly = true
     return try await store.range(request).count

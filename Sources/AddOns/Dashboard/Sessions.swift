@@ -11,7 +11,7 @@ import StoreClient
 ///
 /// Both are stored in the store, so that all API servers know them. Secrets are sent in header
 /// fields and response bodies, neither of which is logged or audited.
-struct Sessions: Sendable {
+struct DashboardSessions: Sendable {
   private static let linkSeconds: Int64 = 5 * 60
   private static let sessionSeconds: Int64 = 12 * 3600
   private static let secretBytes = 24
@@ -30,7 +30,7 @@ struct Sessions: Sendable {
   /// user's permissions.
   func createLink(_ context: DashboardRequest) async throws -> APIResponse {
     guard context.user != .anonymous else {
-      throw Self.unauthorized("authentication is required to create a sign-in link")
+      throw Self.unauthorizedStatus("authentication is required to create a sign-in link")
     }
     guard !context.request.hasPageKey else {
       throw APIStatus(
@@ -38,7 +38,7 @@ struct Sessions: Sendable {
       )
     }
     // The secret starts with the owner, so that the session counts against the same quota.
-    let owner = try await quota.admit(context.user)
+    let owner = try await quota.admittedOwnerID(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(
       DashboardCredentials(of: context.request), under: secret, owner: owner, for: Self.linkSeconds)
@@ -54,22 +54,22 @@ struct Sessions: Sendable {
   func signIn(_ request: APIRequest) async throws -> APIResponse {
     guard let link = request.fields["keelson-page-link"]?.text,
       let credentials = try await links.credentials(under: link), try await links.remove(link)
-    else { throw Self.unauthorized("this sign-in link has already been used or has expired") }
+    else { throw Self.unauthorizedStatus("this sign-in link has already been used or has expired") }
     let (cookie, key) = (Self.newSecret(), Self.newSecret())
     let secret = DashboardCookie.sessionSecret(cookie: cookie, key: key)
     let owner = String(link.prefix(SessionQuota.ownerLength))
     try await sessions.put(credentials, under: secret, owner: owner, for: Self.sessionSeconds)
     var response = APIResponse(json: ["key": .string(key)])
     response.fields.append(
-      DashboardCookie(of: request).setting(cookie, seconds: Self.sessionSeconds))
+      DashboardCookie(of: request).setCookieHeader(cookie, seconds: Self.sessionSeconds))
     return response
   }
 
   func signOut(_ request: APIRequest) async throws -> APIResponse {
     let cookie = DashboardCookie(of: request)
-    guard let secret = cookie.sessionSecret else { throw Self.unauthorized("not signed in") }
+    guard let secret = cookie.sessionSecret else { throw Self.unauthorizedStatus("not signed in") }
     _ = try await sessions.remove(secret)
-    return APIResponse(.noContent, HeaderFields([cookie.setting("", seconds: 0)]))
+    return APIResponse(.noContent, HeaderFields([cookie.setCookieHeader("", seconds: 0)]))
   }
 
   /// Returns the session's credentials. Throws 401 unless the request has both halves of an
@@ -78,7 +78,7 @@ struct Sessions: Sendable {
     guard let secret = DashboardCookie(of: request).sessionSecret,
       let credentials = try await sessions.credentials(under: secret)
     else {
-      throw Self.unauthorized(
+      throw Self.unauthorizedStatus(
         "the dashboard session has expired or you signed out; run `keelson dashboard` to sign in")
     }
     return credentials
@@ -86,7 +86,7 @@ struct Sessions: Sendable {
 
   private static func newSecret() -> String { Hex.encode(SecureRandom.bytes(secretBytes)) }
 
-  private static func unauthorized(_ message: String) -> APIStatus {
+  private static func unauthorizedStatus(_ message: String) -> APIStatus {
     APIStatus(401, "Unauthorized", message)
   }
 }

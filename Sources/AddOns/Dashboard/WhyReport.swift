@@ -8,20 +8,20 @@ import Schemas
 
 /// Serves `/page/api/why?resource=pods&namespace=shop&name=web`, using only objects that the user
 /// may read.
-actor WhyReport {
+actor WhyCommandReport {
   /// The maximum number of concurrent requests. Each holds an index of all pods, so further
   /// requests get 429.
   private static let requestsMax = 8
 
-  private let explain: @Sendable (Evidence) async throws -> Explanation
+  private let explain: @Sendable (ExplanationInputs) async throws -> Explanation
   private var requestCount = 0
 
-  init(explain: @escaping @Sendable (Evidence) async throws -> Explanation) {
+  init(explain: @escaping @Sendable (ExplanationInputs) async throws -> Explanation) {
     self.explain = explain
   }
 
   func json(for context: DashboardRequest) async throws -> JSONValue {
-    let subject = try Self.subject(of: context)
+    let subject = try Self.requestedObject(of: context)
     guard requestCount < Self.requestsMax else {
       throw APIStatus(
         429, "TooManyRequests",
@@ -39,7 +39,7 @@ actor WhyReport {
   }
 
   /// Throws 403 before 404, so that nobody learns the names of objects that they may not read.
-  private static func subject(of context: DashboardRequest) throws(APIStatus) -> StoredObject {
+  private static func requestedObject(of context: DashboardRequest) throws(APIStatus) -> StoredObject {
     guard
       let kind = context.view.types.table.resource(named: context.target["resource"] ?? "")?.kind,
       let name = context.target["name"], !name.isEmpty
@@ -49,20 +49,20 @@ actor WhyReport {
           + "for example, ?resource=pods&namespace=default&name=web")
     }
     let namespace = kind.isNamespaced ? context.target["namespace"] ?? "default" : ""
-    try context.check(AccessAttributes("get", kind, in: namespace, name: name))
+    try context.requirePermission(AccessAttributes("get", kind, in: namespace, name: name))
     // Search instead of looking up, because the query may contain text that is not a valid key.
     let found = context.view.objects(kind).first {
       $0.objectKey?.name == name && $0.objectKey?.namespace == namespace
     }
     guard let found else { throw APIStatus(.notFound(kind, name: name)) }
-    return found.named(as: kind)
+    return found.withKindName(as: kind)
   }
 
   private static func evidence(about subject: StoredObject, for context: DashboardRequest)
-    throws(APIStatus) -> Evidence
+    throws(APIStatus) -> ExplanationInputs
   {
     do {
-      return try Evidence(about: subject, in: context.view) { kind, namespace in
+      return try ExplanationInputs(about: subject, in: context.view) { kind, namespace in
         context.allows(AccessAttributes("list", kind, in: namespace))
       }
     } catch {

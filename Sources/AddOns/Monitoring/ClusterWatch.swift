@@ -39,20 +39,20 @@ final class ClusterWatch {
 
   func start(onDiscovery: @escaping (TargetDiscovery) -> Void) {
     self.onDiscovery = onDiscovery
-    follow(Set(ClusterObjects.Collection.allCases.map(\.rawValue)))
+    setWatchedPaths(Set(ClusterObjects.Collection.allCases.map(\.rawValue)))
   }
 
   func stop() {
     onDiscovery = nil
-    follow([])
+    setWatchedPaths([])
   }
 
   /// Renders the `kube_*` metrics.
-  func renderState(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
-    compute(StateMetrics.text) { completion(.success(ScrapeResponse($0))) }
+  func renderStateMetrics(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
+    computeOnWorker(StateMetrics.renderMetrics) { completion(.success(ScrapeResponse($0))) }
   }
 
-  private func follow(_ paths: Set<String>) {
+  private func setWatchedPaths(_ paths: Set<String>) {
     for (path, watch) in watches where !paths.contains(path) {
       watch.cancel()
       (watches[path], copies[path]) = (nil, nil)
@@ -88,7 +88,7 @@ final class ClusterWatch {
     isDiscovering = true
     _ = loop.schedule(after: Self.debounceDelay) { [self, settings] in
       hasChanged = false
-      compute(
+      computeOnWorker(
         { TargetDiscovery($0, interval: settings.interval, nodePages: settings.nodePages) },
         then: apply)
     }
@@ -97,7 +97,7 @@ final class ClusterWatch {
   private func apply(_ discovery: TargetDiscovery) {
     guard let onDiscovery else { return }
     onDiscovery(discovery)
-    follow(discovery.watchedPaths)
+    setWatchedPaths(discovery.watchedPaths)
     report(discovery.problems.filter { !reportedProblems.contains($0) })
     reportedProblems = Set(discovery.problems)
     isDiscovering = false
@@ -112,7 +112,7 @@ final class ClusterWatch {
     Task(executorPreference: loop) { [client, logger] in
       do {
         for problem in problems.prefix(ClusterWatch.eventsMax) {
-          try await client.create(problem.event(at: Machine.wallTime()), in: problem.eventsPath)
+          try await client.create(problem.kubernetesEvent(at: Machine.wallTime()), in: problem.eventsPath)
         }
       } catch {
         logger.warn(
@@ -122,7 +122,7 @@ final class ClusterWatch {
     }
   }
 
-  private func compute<Value: Sendable>(
+  private func computeOnWorker<Value: Sendable>(
     _ work: @escaping @Sendable (ClusterObjects) -> Value,
     then completion: @escaping (Value) -> Void
   ) {

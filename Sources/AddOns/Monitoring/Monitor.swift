@@ -11,9 +11,9 @@ import PromQL
 ///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
 ///                                                       '--snapshots, samples-- RulerHost
 public final class Monitor {
-  private let storage: StorageHost
+  private let storage: SeriesStoreHost
   private let pool: ScrapePool
-  private let port: QueryPort
+  private let port: PrometheusAPIServer
   private var cluster: ClusterWatch?
   private var ruler: RulerHost?
 
@@ -27,26 +27,26 @@ public final class Monitor {
       "prometheus_build_info", help: "The version of Keelson that runs the monitor.",
       labels: ["version": "keelson-" + ProductVersion.text]
     ).set(1)
-    storage = try StorageHost(settings, registry: registry, loop: loop, logger: logger)
+    storage = try SeriesStoreHost(settings, registry: registry, loop: loop, logger: logger)
     pool = try ScrapePool(
       storage: storage, registry: registry, client: client, loop: loop, logger: logger)
-    port = try QueryPort(settings, storage: storage, registry: registry, loop: loop, logger: logger)
+    port = try PrometheusAPIServer(settings, storage: storage, registry: registry, loop: loop, logger: logger)
     let externalURL = settings.externalURL ?? port.localURL
-    serveTargets()
-    serveStatus(settings, externalURL: externalURL)
+    registerTargetHandlers()
+    registerStatusHandlers(settings, externalURL: externalURL)
 
     let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
       completion(.success(ScrapeResponse(Bytes(registry.render()))))
     }
     let fixed = settings.staticTargets + [own] + statusTargets(settings, loop: loop)
-    pool.scrape(fixed)
+    pool.setTargets(fixed)
     guard let client else { return }
     if settings.requiresToken { port.tokens = TokenReviewer(client: client, loop: loop) }
     let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
     let state = builtInTarget(
-      job: "kube-state-metrics", every: settings.interval, cluster.renderState)
+      job: "kube-state-metrics", every: settings.interval, cluster.renderStateMetrics)
     cluster.start { [pool, port] discovery in
-      pool.scrape(fixed + [state] + discovery.targets)
+      pool.setTargets(fixed + [state] + discovery.targets)
       port.nodeAddresses = discovery.nodeAddresses
     }
     pool.onProblem = { [weak cluster] in cluster?.report([$0]) }
@@ -54,7 +54,7 @@ public final class Monitor {
     ruler = try RulerHost(
       directory: settings.directory, externalURL: externalURL, storage: storage, client: client,
       loop: loop, logger: logger)
-    ruler?.serve(on: port)
+    ruler?.registerHandlers(on: port)
   }
 
   /// The addresses on which the API is served, with the port that the kernel chose where 0 was
@@ -70,7 +70,7 @@ public final class Monitor {
     storage.close()
   }
 
-  private func serveTargets() {
+  private func registerTargetHandlers() {
     let pages = { [pool] in TargetEndpoints(pool.scrapers, parameters: $0) }
     port.handlers["/api/v1/targets"] = { pages($0).targets }
     port.handlers["/api/v1/metadata"] = { pages($0).metadata }
@@ -81,7 +81,7 @@ public final class Monitor {
     }
   }
 
-  private func serveStatus(_ settings: MonitorSettings, externalURL: String) {
+  private func registerStatusHandlers(_ settings: MonitorSettings, externalURL: String) {
     let status = StatusEndpoints(
       start: Machine.wallTime(), interval: settings.interval, retention: settings.limits.retention,
       bytesMax: settings.limits.bytesMax, externalURL: externalURL)

@@ -5,7 +5,7 @@ import MonitoringCore
 import PromQL
 
 /// Runs a `SeriesStore` on a real directory. Call all methods on the event loop's thread.
-final class StorageHost {
+final class SeriesStoreHost {
   private let host: CoreHost<SeriesStore>
   private let disk: DiskThread
   private let encoder: WorkerPool
@@ -20,7 +20,7 @@ final class StorageHost {
   init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
     throws
   {
-    let lock = try Self.lock(settings.directory)
+    let lock = try Self.lockDirectory(settings.directory)
     let host = CoreHost(SeriesStore(StorageRecovery(), limits: settings.limits), on: loop)
     disk = try DiskThread(root: settings.directory, loop: loop) { host.enqueue(.performed($1)) }
     encoder = try WorkerPool(threads: 1)
@@ -28,14 +28,14 @@ final class StorageHost {
     self.host = host
     self.loop = loop
     self.logger = logger
-    try recover(settings)
+    try recoverStorage(settings)
     let metrics = StorageMetrics(registry)
     host.onStep = { [unowned host] _ in metrics.update(from: host.core) }
     host.setEffectHandler { [unowned self] in perform($0) }
     host.enqueue(.tick)
   }
 
-  private static func lock(_ directory: String) throws(MonitorError) -> FileDescriptor {
+  private static func lockDirectory(_ directory: String) throws(MonitorError) -> FileDescriptor {
     do {
       try Files.makeDirectories(directory)
       let file = try Files.open(directory + "/lock", [.write, .create])
@@ -46,7 +46,7 @@ final class StorageHost {
     throw .directoryInUse(directory)
   }
 
-  private func recover(_ settings: MonitorSettings) throws(MonitorError) {
+  private func recoverStorage(_ settings: MonitorSettings) throws(MonitorError) {
     do {
       let found = try StorageRecovery(reading: disk)
       for message in found.notes { perform(.log(message)) }
@@ -57,7 +57,7 @@ final class StorageHost {
   }
 
   /// Calls `body` with the writer, without copying it.
-  func write<Result>(_ body: (inout SeriesWriter) -> Result) -> Result { body(&host.core.writer) }
+  func withWriter<Result>(_ body: (inout SeriesWriter) -> Result) -> Result { body(&host.core.writer) }
 
   /// Returns a snapshot of the samples. Query it on a worker thread, because it reads files.
   func snapshot() -> StorageSnapshot {
@@ -82,7 +82,7 @@ final class StorageHost {
   private func perform(_ effect: SeriesStore.Effect) {
     switch effect {
     case .perform(let operations): disk.submit(operations, token: DiskToken(0))
-    case .wake(let instant): host.wake(at: instant)
+    case .wake(let instant): host.scheduleTick(at: instant)
     case .log(let message):
       logger.log(message.isWarning ? .warn : .info, message.text, pairs: message.fields)
     case .encode(let head):

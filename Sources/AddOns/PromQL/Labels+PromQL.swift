@@ -11,11 +11,11 @@ extension Labels {
 
   /// Writes the labels as Prometheus does in messages: `{__name__="up", job="api"}`.
   public var selectorText: String {
-    "{" + pairs.map { "\($0.name)=\(GoText.quoted($0.value))" }.joined(separator: ", ") + "}"
+    "{" + pairs.map { "\($0.name)=\(GoStringFormatting.quoted($0.value))" }.joined(separator: ", ") + "}"
   }
 
   /// Returns whether a label name needs no quotes. A metric name may also contain colons.
-  public static func isPlain(name: String, allowsColons: Bool = false) -> Bool {
+  public static func isValidUnquoted(name: String, allowsColons: Bool = false) -> Bool {
     name.utf8.first?.isDigit == false
       && name.utf8.allSatisfy { $0.isWordPart || (allowsColons && $0 == UInt8(ascii: ":")) }
   }

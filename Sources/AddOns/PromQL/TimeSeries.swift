@@ -32,7 +32,7 @@ extension [TimeSeries] {
 
   /// Drops the empty series and joins those with equal labels. Throws `collision` if two of these
   /// have a sample at the same time.
-  func merged(or collision: QueryEvaluationError = .sameLabels) throws(QueryEvaluationError)
+  func mergedByLabels(or collision: QueryEvaluationError = .sameLabels) throws(QueryEvaluationError)
     -> [TimeSeries]
   {
     var result: [TimeSeries] = []
@@ -68,7 +68,7 @@ extension [TimeSeries] {
         samples: series.samples.compactMap { sample in
           transform(sample).map { Sample(time: sample.time, value: $0) }
         })
-    }.merged()
+    }.mergedByLabels()
   }
 }
 

@@ -1,5 +1,5 @@
 /// A failure of a running component that an administrator must fix.
-public struct Problem: Hashable, Sendable {
+public struct OperationalProblem: Hashable, Sendable {
   public let kind: Kind
   /// The affected host, or an object as `KIND/NAMESPACE/NAME`. It is "" for the component itself.
   public let subject: String
@@ -18,7 +18,7 @@ public struct Problem: Hashable, Sendable {
   }
 
   /// Returns the subject for an object. `kind` is in lowercase.
-  public static func subject(_ kind: String, namespace: String, name: String) -> String {
+  public static func objectSubject(_ kind: String, namespace: String, name: String) -> String {
     "\(kind)/\(namespace)/\(name)"
   }
 }

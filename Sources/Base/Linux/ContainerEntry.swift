@@ -9,7 +9,7 @@ internal import CLinux
 /// The container can make the command's program a link to `/proc/self/exe`, and so gain access to
 /// the caller's own executable. Only a process that runs from `Mounts.readOnlyView` should start
 /// one.
-public struct ContainerEntry: Sendable {
+public struct ContainerExecSpecification: Sendable {
   /// The paths in the container at which the program is tried, in order.
   public var programs: [String] = []
   public var arguments: [String] = []
@@ -43,10 +43,10 @@ public struct ContainerEntry: Sendable {
       process: process.rawValue, joins_users: joinsUserNamespace ? 1 : 0, output: output.rawValue,
       uid: user, gid: group, group_count: otherGroups.count, capabilities: capabilities,
       no_new_privileges: forbidsNewPrivileges ? 1 : 0, filter_bytes: seccompFilter.count)
-    let outcome = unsafe CStrings(cgroupFiles).withPointers { cgroupFiles in
-      unsafe CStrings(programs).withPointers { programs in
-        unsafe CStrings(arguments).withPointers { arguments in
-          unsafe CStrings(environment).withPointers { environment in
+    let outcome = unsafe CStringArray(cgroupFiles).withPointers { cgroupFiles in
+      unsafe CStringArray(programs).withPointers { programs in
+        unsafe CStringArray(arguments).withPointers { arguments in
+          unsafe CStringArray(environment).withPointers { environment in
             unsafe clinux_enter(
               entry, otherGroups, seccompFilter.array, String(oomScoreAdjustment), directory,
               cgroupFiles, programs, arguments, environment)
@@ -54,14 +54,14 @@ public struct ContainerEntry: Sendable {
         }
       }
     }
-    return Process(pid: try check(outcome))
+    return Process(pid: try checkErrno(outcome))
   }
 
   /// Reads the compiled seccomp filter of a process that has exactly one. The process is stopped
   /// for that moment, and no other thread of the caller may wait for children meanwhile.
   public static func seccompFilter(of pid: Int32) throws(Errno) -> Bytes {
     var buffer = [UInt8](repeating: 0, count: Int(CLINUX_FILTER_BYTES_MAX))
-    let count = try check(unsafe clinux_seccomp_filter(pid, &buffer))
+    let count = try checkErrno(unsafe clinux_seccomp_filter(pid, &buffer))
     return Bytes(Array(buffer.prefix(Int(count))))
   }
 }

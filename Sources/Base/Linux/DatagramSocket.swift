@@ -13,7 +13,7 @@ public struct DatagramSocket: ~Copyable {
 
   private init(for address: SocketAddress) throws(Errno) {
     let outcome = clinux_datagram_socket(address.host.isV4 ? 4 : 6)
-    descriptor = FileDescriptor(owning: try check(outcome))
+    descriptor = FileDescriptor(owning: try checkErrno(outcome))
   }
 
   public init(owning number: Int32) {
@@ -23,17 +23,17 @@ public struct DatagramSocket: ~Copyable {
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// Returns the descriptor, which the caller must close.
-  public consuming func release() -> Int32 { descriptor.release() }
+  public consuming func releaseDescriptor() -> Int32 { descriptor.releaseDescriptor() }
 
   /// Opens a server's socket. The host need not have the address yet (IP_FREEBIND), and another
   /// server may have the same port on the wildcard address, if it allows that.
   public static func bind(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
-    _ = try check(clinux_reuse_address(socket.rawValue))
-    _ = try check(clinux_free_bind(socket.rawValue))
-    _ = try check(clinux_datagram_room(socket.rawValue, serverBufferBytes))
+    _ = try checkErrno(clinux_reuse_address(socket.rawValue))
+    _ = try checkErrno(clinux_free_bind(socket.rawValue))
+    _ = try checkErrno(clinux_datagram_room(socket.rawValue, serverBufferBytes))
     var system = address.system
-    _ = try check(unsafe clinux_bind(socket.rawValue, &system))
+    _ = try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
     return socket
   }
 
@@ -42,7 +42,7 @@ public struct DatagramSocket: ~Copyable {
   public static func connect(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
     var system = address.system
-    _ = try check(unsafe clinux_connect(socket.rawValue, &system))
+    _ = try checkErrno(unsafe clinux_connect(socket.rawValue, &system))
     return socket
   }
 
@@ -52,7 +52,7 @@ public struct DatagramSocket: ~Copyable {
     let outcome = unsafe bytes.withUnsafeBytes {
       unsafe clinux_send_to(rawValue, $0.baseAddress, $0.count, &system)
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
   }
 
   /// Receives the next datagram, truncated to the buffer's size. Returns nil if none is pending.
@@ -62,6 +62,6 @@ public struct DatagramSocket: ~Copyable {
     var peer = clinux_address()
     let outcome = unsafe clinux_receive_from(rawValue, buffer.baseAddress, buffer.count, &peer)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
-    return (Int(try check(outcome)), SocketAddress(peer))
+    return (Int(try checkErrno(outcome)), SocketAddress(peer))
   }
 }

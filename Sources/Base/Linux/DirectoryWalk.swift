@@ -15,26 +15,26 @@ public enum DirectoryWalk {
     fileprivate let name: [CChar]
 
     /// Sets the file's group and adds permission bits. Throws for a symbolic link.
-    public func share(with group: UInt32, adding bits: UInt32) throws(Errno) {
+    public func grantAccess(with group: UInt32, adding bits: UInt32) throws(Errno) {
       let withoutLinks: UInt64 = 0x04
       let file = FileDescriptor(
-        owning: try check(unsafe clinux_open_path(directory, name, withoutLinks)))
+        owning: try checkErrno(unsafe clinux_open_path(directory, name, withoutLinks)))
       // The name may refer to another file since `status` was read.
       let mode = try file.status().mode
-      _ = try check(clinux_set_group(file.rawValue, group))
+      _ = try checkErrno(clinux_set_group(file.rawValue, group))
       try Files.setMode(file.procPath, mode | bits)
       try file.close()
     }
 
     /// Sets both the user and the group. A symbolic link is not followed.
     public func setOwner(_ id: UInt32) throws(Errno) {
-      _ = try check(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
+      _ = try checkErrno(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
     }
 
     var path: String { text(ofCString: rawPath) }
 
     func remove() throws(Errno) {
-      _ = try check(unsafe clinux_unlink(directory, name, status.kind == .directory ? 1 : 0))
+      _ = try checkErrno(unsafe clinux_unlink(directory, name, status.kind == .directory ? 1 : 0))
     }
 
     fileprivate var isMountPoint: Bool { unsafe clinux_is_mount_point(rawPath) == 1 }
@@ -45,7 +45,7 @@ public enum DirectoryWalk {
   }
 
   /// A directory on the path from the root.
-  private struct Level {
+  private struct OpenDirectory {
     let name: [CChar]
     let status: FileStatus
     var unvisited: [[CChar]] = []
@@ -64,7 +64,7 @@ public enum DirectoryWalk {
           unsafe context.assumingMemoryBound(to: [[CChar]].self).pointee.append(copy)
         }
       }
-      _ = try check(outcome)
+      _ = try checkErrno(outcome)
     }
   }
 
@@ -74,21 +74,21 @@ public enum DirectoryWalk {
   public static func visit(_ root: String, _ body: (Entry) throws(Errno) -> Void) throws(Errno) {
     let options: OpenOptions = [.read, .directory, .noFollow]
     var directory = try Files.open(root, options)
-    var level = try Level(directory, name: [])
-    var above: [Level] = []
+    var level = try OpenDirectory(directory, name: [])
+    var above: [OpenDirectory] = []
     while true {
       do throws(Errno) {
         if let name = level.unvisited.popLast() {
           var status = clinux_status()
-          _ = try check(unsafe clinux_status(directory.rawValue, name, 0, &status))
+          _ = try checkErrno(unsafe clinux_status(directory.rawValue, name, 0, &status))
           let entry = Entry(status: FileStatus(status), directory: directory.rawValue, name: name)
           guard entry.status.kind == .directory, !entry.isMountPoint else {
             try body(entry)
             continue
           }
           let inner = FileDescriptor(
-            owning: try check(unsafe clinux_open(directory.rawValue, name, options.rawValue, 0)))
-          let next = try Level(inner, name: name)
+            owning: try checkErrno(unsafe clinux_open(directory.rawValue, name, options.rawValue, 0)))
+          let next = try OpenDirectory(inner, name: name)
           above.append(level)
           level = next
           directory = inner

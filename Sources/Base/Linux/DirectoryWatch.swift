@@ -3,20 +3,20 @@ internal import CLinux
 /// Reports when files in directories are written and closed, moved in or removed, inotify(7).
 public struct DirectoryWatch: ~Copyable {
   /// Identifies one watched directory.
-  public struct Token: Hashable, Sendable {
+  public struct WatchID: Hashable, Sendable {
     let number: Int32
   }
 
   public struct Change: Hashable, Sendable {
     /// The directory, or nil if the kernel dropped events, in which case anything may have changed.
-    public let directory: Token?
+    public let directory: WatchID?
     public let name: String
   }
 
   private let descriptor: FileDescriptor
 
   public init() throws(Errno) {
-    descriptor = FileDescriptor(owning: try check(clinux_inotify()))
+    descriptor = FileDescriptor(owning: try checkErrno(clinux_inotify()))
   }
 
   /// The descriptor, which is readable while changes are pending.
@@ -24,10 +24,10 @@ public struct DirectoryWatch: ~Copyable {
 
   /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
   /// every created entry is reported too.
-  public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
+  public func add(_ directory: String, writes: Bool = false) throws(Errno) -> WatchID {
     // Safety: the pointer is read during the call only.
-    Token(
-      number: try check(
+    WatchID(
+      number: try checkErrno(
         unsafe directory.withCString {
           unsafe writes
             ? clinux_inotify_watch_writes(descriptor.rawValue, $0)
@@ -35,20 +35,20 @@ public struct DirectoryWatch: ~Copyable {
         }))
   }
 
-  public func remove(_ token: Token) throws(Errno) {
-    _ = try check(clinux_inotify_unwatch(descriptor.rawValue, token.number))
+  public func remove(_ token: WatchID) throws(Errno) {
+    _ = try checkErrno(clinux_inotify_unwatch(descriptor.rawValue, token.number))
   }
 
   /// Returns the pending changes in order.
   public func readChanges() throws(Errno) -> [Change] {
     var changes: [Change] = []
     // Safety: the callback runs during the call only, on this thread, and copies the name.
-    _ = try check(
+    _ = try checkErrno(
       unsafe withUnsafeMutablePointer(to: &changes) { list in
         unsafe clinux_inotify_take(descriptor.rawValue, list) { context, watch, name in
           guard let context = unsafe context, let name = unsafe name else { return }
           let list = unsafe context.assumingMemoryBound(to: [Change].self)
-          let token = watch < 0 ? nil : Token(number: watch)
+          let token = watch < 0 ? nil : WatchID(number: watch)
           unsafe list.pointee.append(Change(directory: token, name: unsafe String(cString: name)))
         }
       })

@@ -26,21 +26,21 @@ public struct Epoll: ~Copyable {
   private var buffer: [clinux_event]
 
   public init() throws(Errno) {
-    descriptor = FileDescriptor(owning: try check(clinux_epoll_create()))
+    descriptor = FileDescriptor(owning: try checkErrno(clinux_epoll_create()))
     buffer = Array(repeating: clinux_event(), count: 256)
   }
 
   /// Adds a descriptor; `data` comes back with its events.
   public func add(_ number: Int32, _ interest: Readiness, data: UInt64) throws(Errno) {
-    _ = try check(clinux_epoll_add(descriptor.rawValue, number, interest.rawValue, data))
+    _ = try checkErrno(clinux_epoll_add(descriptor.rawValue, number, interest.rawValue, data))
   }
 
   public func modify(_ number: Int32, _ interest: Readiness, data: UInt64) throws(Errno) {
-    _ = try check(clinux_epoll_modify(descriptor.rawValue, number, interest.rawValue, data))
+    _ = try checkErrno(clinux_epoll_modify(descriptor.rawValue, number, interest.rawValue, data))
   }
 
   public func remove(_ number: Int32) throws(Errno) {
-    _ = try check(clinux_epoll_remove(descriptor.rawValue, number))
+    _ = try checkErrno(clinux_epoll_remove(descriptor.rawValue, number))
   }
 
   /// Waits up to `milliseconds` (-1 for no limit), and appends at most 256 events to `events`.
@@ -52,7 +52,7 @@ public struct Epoll: ~Copyable {
     let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
       unsafe clinux_epoll_wait(number, $0.baseAddress, 256, milliseconds)
     }
-    let count = Int(try check(outcome))
+    let count = Int(try checkErrno(outcome))
     for index in 0..<count {
       events.append((buffer[index].data, Readiness(rawValue: buffer[index].events)))
     }
@@ -66,7 +66,7 @@ public struct EventDescriptor: ~Copyable, Sendable {
   /// With `blocking`, `consume` waits for a signal. With `semaphore`, each signal wakes one waiter.
   public init(blocking: Bool, semaphore: Bool = false) throws(Errno) {
     let outcome = clinux_eventfd(blocking ? 0 : 1, semaphore ? 1 : 0)
-    descriptor = FileDescriptor(owning: try check(outcome))
+    descriptor = FileDescriptor(owning: try checkErrno(outcome))
   }
 
   public var rawValue: Int32 { descriptor.rawValue }
@@ -80,7 +80,7 @@ public struct EventDescriptor: ~Copyable, Sendable {
   }
 
   /// Resets the counter. A blocking descriptor first waits until it is incremented.
-  public func consume() {
+  public func resetCounter() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
 }
@@ -90,17 +90,17 @@ public struct TimerDescriptor: ~Copyable {
   private let descriptor: FileDescriptor
 
   public init() throws(Errno) {
-    descriptor = FileDescriptor(owning: try check(clinux_timerfd()))
+    descriptor = FileDescriptor(owning: try checkErrno(clinux_timerfd()))
   }
 
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// Fires once after `nanoseconds` (at least 1); nil disarms.
   public func arm(nanoseconds: Int64?) throws(Errno) {
-    _ = try check(clinux_timerfd_arm(descriptor.rawValue, nanoseconds.map { max($0, 1) } ?? 0))
+    _ = try checkErrno(clinux_timerfd_arm(descriptor.rawValue, nanoseconds.map { max($0, 1) } ?? 0))
   }
 
-  public func consume() {
+  public func clearExpirations() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
 }
@@ -155,15 +155,15 @@ public struct SignalDescriptor: ~Copyable {
   /// any other thread runs, or that thread still handles them with the default action.
   public init(_ signals: [Signal]) throws(Errno) {
     let mask = Signal.mask(signals)
-    _ = try check(clinux_signals_block(mask))
-    descriptor = FileDescriptor(owning: try check(clinux_signalfd(mask)))
+    _ = try checkErrno(clinux_signals_block(mask))
+    descriptor = FileDescriptor(owning: try checkErrno(clinux_signalfd(mask)))
   }
 
   public var rawValue: Int32 { descriptor.rawValue }
 
-  public func next() throws(Errno) -> Signal? {
+  public func readSignal() throws(Errno) -> Signal? {
     let outcome = clinux_signalfd_take(descriptor.rawValue)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
-    return Signal(number: try check(outcome))
+    return Signal(number: try checkErrno(outcome))
   }
 }

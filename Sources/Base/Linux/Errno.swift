@@ -75,7 +75,7 @@ func text(ofCString characters: [CChar]) -> String {
 
 /// Returns the result of a CLinux call, or throws if it is a negated errno.
 @inline(__always)
-func check<Value: SignedInteger & FixedWidthInteger>(_ value: Value) throws(Errno) -> Value {
+func checkErrno<Value: SignedInteger & FixedWidthInteger>(_ value: Value) throws(Errno) -> Value {
   guard value >= 0 else { throw Errno(rawValue: Int32(-value)) }
   return value
 }

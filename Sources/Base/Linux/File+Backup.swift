@@ -6,7 +6,7 @@ extension Files {
   /// call counts, and a signal that the process ignores or handles has no effect.
   public static func removeOnTermination(_ path: String) throws(Errno) {
     // Safety: the call copies the path.
-    _ = try check(unsafe clinux_remove_on_termination(path))
+    _ = try checkErrno(unsafe clinux_remove_on_termination(path))
   }
 }
 
@@ -23,7 +23,7 @@ extension FileDescriptor {
         unsafe context.assumingMemoryBound(to: [Range<UInt64>].self).pointee.append(extent)
       }
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return extents
   }
 }

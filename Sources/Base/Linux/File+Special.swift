@@ -8,7 +8,7 @@ extension Files {
   /// Sets the owner. Nil leaves the user or the group unchanged. A symbolic link is not followed.
   public static func setOwner(_ path: String, user: UInt32?, group: UInt32?) throws(Errno) {
     let (user, group) = (user.map { Int64($0) } ?? -1, group.map { Int64($0) } ?? -1)
-    _ = try check(unsafe clinux_set_owner(path, user, group))
+    _ = try checkErrno(unsafe clinux_set_owner(path, user, group))
   }
 
   /// The file types that mknod(2) creates, by their mode bits.
@@ -21,30 +21,30 @@ extension Files {
   public static func makeNode(
     _ path: String, _ kind: NodeKind, mode: UInt32 = 0o600, major: UInt32 = 0, minor: UInt32 = 0
   ) throws(Errno) {
-    _ = try check(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
+    _ = try checkErrno(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
   }
 
   /// Tells the file system that future subdirectories of this directory are unrelated, so that it
   /// allocates them apart (the attribute `T` of chattr(1)). It is a hint that only ext4 uses.
-  public static func spreadDirectories(in path: String) {
+  public static func markAsTopDirectory(in path: String) {
     unsafe clinux_spread_folders(path)
   }
 
   /// Creates a sealed, immutable executable file in memory, memfd_create(2).
-  public static func seal(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
-    let file = FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 1)))
+  public static func makeSealedExecutable(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
+    let file = FileDescriptor(owning: try checkErrno(unsafe clinux_memory_file(name, 1)))
     try file.write(contents)
-    _ = try check(clinux_seal(file.rawValue))
+    _ = try checkErrno(clinux_seal(file.rawValue))
     return file
   }
 
   /// Creates an empty file in memory, memfd_create(2).
-  public static func inMemory(named name: String) throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 0)))
+  public static func makeMemoryFile(named name: String) throws(Errno) -> FileDescriptor {
+    FileDescriptor(owning: try checkErrno(unsafe clinux_memory_file(name, 0)))
   }
 
   /// How a path is confined to a directory, by the `RESOLVE_` flags of openat2(2).
-  public enum Confinement: UInt64, Sendable {
+  public enum PathConfinement: UInt64, Sendable {
     /// A link or a `..` that leads out of the directory is an error.
     case beneath = 0x08
     /// The directory is treated as the root, as in a container.
@@ -53,11 +53,11 @@ extension Files {
 
   /// Resolves a path that may contain untrusted links. The result is an `O_PATH` descriptor: open
   /// or mount its `procPath` to use the file.
-  public static func locate(
-    _ path: String, in directory: borrowing FileDescriptor, _ confinement: Confinement
+  public static func resolvePath(
+    _ path: String, in directory: borrowing FileDescriptor, _ confinement: PathConfinement
   ) throws(Errno) -> FileDescriptor {
     FileDescriptor(
-      owning: try check(unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
+      owning: try checkErrno(unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
   }
 }
 

@@ -84,7 +84,7 @@ public enum Files {
   ) throws(Errno) -> FileDescriptor {
     // Safety: the call reads the path's bytes up to their zero.
     let outcome = unsafe clinux_open(clinux_at_cwd, path, options.rawValue, mode)
-    return FileDescriptor(owning: try check(outcome))
+    return FileDescriptor(owning: try checkErrno(outcome))
   }
 
   public static func open(
@@ -92,7 +92,7 @@ public enum Files {
     mode: UInt32 = 0o600
   ) throws(Errno) -> FileDescriptor {
     let outcome = unsafe clinux_open(directory.rawValue, path, options.rawValue, mode)
-    return FileDescriptor(owning: try check(outcome))
+    return FileDescriptor(owning: try checkErrno(outcome))
   }
 
   public static func read(_ path: String) throws(Errno) -> Bytes {
@@ -115,33 +115,33 @@ public enum Files {
   }
 
   public static func rename(_ source: String, to target: String) throws(Errno) {
-    _ = try check(unsafe clinux_rename(clinux_at_cwd, source, target))
+    _ = try checkErrno(unsafe clinux_rename(clinux_at_cwd, source, target))
   }
 
   /// Renames a file. Both paths are relative to the directory.
   public static func rename(
     _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
-    _ = try check(unsafe clinux_rename(directory.rawValue, source, target))
+    _ = try checkErrno(unsafe clinux_rename(directory.rawValue, source, target))
   }
 
   public static func remove(_ path: String, in directory: borrowing FileDescriptor) throws(Errno) {
-    _ = try check(unsafe clinux_unlink(directory.rawValue, path, 0))
+    _ = try checkErrno(unsafe clinux_unlink(directory.rawValue, path, 0))
   }
 
   public static func makeDirectory(
     _ path: String, in directory: borrowing FileDescriptor, mode: UInt32 = 0o700
   ) throws(Errno) {
-    _ = try check(unsafe clinux_mkdir(directory.rawValue, path, mode))
+    _ = try checkErrno(unsafe clinux_mkdir(directory.rawValue, path, mode))
   }
 
   public static func remove(_ path: String) throws(Errno) {
-    _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 0))
+    _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 0))
   }
 
   /// Removes a directory, which must be empty.
   public static func removeDirectory(_ path: String) throws(Errno) {
-    _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 1))
+    _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }
 
   /// Removes a file or a directory recursively. Links are removed, not followed. A missing path is
@@ -157,7 +157,7 @@ public enum Files {
   }
 
   public static func makeDirectory(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
-    _ = try check(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
+    _ = try checkErrno(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
   }
 
   /// Creates the directory and its parents. It is no error if they exist.
@@ -179,19 +179,19 @@ public enum Files {
 
   /// Returns the sorted names in a directory, without `.` and `..`.
   public static func list(_ path: String) throws(Errno) -> [String] {
-    try names(clinux_at_cwd, path)
+    try entryNames(clinux_at_cwd, path)
   }
 
   /// Returns the sorted names in a directory whose path is relative to another directory.
   public static func list(_ path: String, in directory: borrowing FileDescriptor) throws(Errno)
     -> [String]
   {
-    try names(directory.rawValue, path)
+    try entryNames(directory.rawValue, path)
   }
 
   public static func status(_ path: String, followLinks: Bool = true) throws(Errno) -> FileStatus {
     var status = clinux_status()
-    _ = try check(unsafe clinux_status(clinux_at_cwd, path, followLinks ? 1 : 0, &status))
+    _ = try checkErrno(unsafe clinux_status(clinux_at_cwd, path, followLinks ? 1 : 0, &status))
     return FileStatus(status)
   }
 
@@ -201,9 +201,9 @@ public enum Files {
     return unsafe clinux_status(clinux_at_cwd, path, 1, &status) == 0
   }
 
-  public static func space(_ path: String) throws(Errno) -> FileSystemSpace {
+  public static func fileSystemSpace(_ path: String) throws(Errno) -> FileSystemSpace {
     var space = clinux_space()
-    _ = try check(unsafe clinux_space(path, &space))
+    _ = try checkErrno(unsafe clinux_space(path, &space))
     return FileSystemSpace(
       totalBytes: space.total_bytes, availableBytes: space.available_bytes,
       totalInodes: space.total_inodes, freeInodes: space.free_inodes,
@@ -211,11 +211,11 @@ public enum Files {
   }
 
   public static func setMode(_ path: String, _ mode: UInt32) throws(Errno) {
-    _ = try check(unsafe clinux_chmod(clinux_at_cwd, path, mode))
+    _ = try checkErrno(unsafe clinux_chmod(clinux_at_cwd, path, mode))
   }
 
-  public static func makeLink(_ path: String, to target: String) throws(Errno) {
-    _ = try check(unsafe clinux_symlink(target, clinux_at_cwd, path))
+  public static func makeSymbolicLink(_ path: String, to target: String) throws(Errno) {
+    _ = try checkErrno(unsafe clinux_symlink(target, clinux_at_cwd, path))
   }
 
   public static func linkTarget(_ path: String) throws(Errno) -> String {
@@ -224,7 +224,7 @@ public enum Files {
     let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
       unsafe clinux_readlink(clinux_at_cwd, path, $0.baseAddress, 4096)
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return text(ofCString: buffer)
   }
 
@@ -239,7 +239,7 @@ public enum Files {
     return parent.isEmpty ? "/" : String(parent)
   }
 
-  private static func names(_ directory: Int32, _ path: String) throws(Errno) -> [String] {
+  private static func entryNames(_ directory: Int32, _ path: String) throws(Errno) -> [String] {
     var names: [String] = []
     // Safety: `visit` runs only during the call, and the context is the local array.
     let outcome = unsafe withUnsafeMutablePointer(to: &names) { list in
@@ -249,7 +249,7 @@ public enum Files {
         unsafe list.pointee.append(String(cString: name))
       }
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return names.sorted()
   }
 }

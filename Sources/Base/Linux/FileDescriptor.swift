@@ -21,11 +21,11 @@ public struct FileDescriptor: ~Copyable, Sendable {
   public consuming func close() throws(Errno) {
     let number = rawValue
     discard self
-    _ = try check(clinux_close(number))
+    _ = try checkErrno(clinux_close(number))
   }
 
   /// Returns the descriptor number and gives up ownership. The caller must close it.
-  public consuming func release() -> Int32 {
+  public consuming func releaseDescriptor() -> Int32 {
     let number = rawValue
     discard self
     return number
@@ -33,24 +33,24 @@ public struct FileDescriptor: ~Copyable, Sendable {
 
   /// A second descriptor for the same open file, closed on exec.
   public borrowing func duplicate() throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(clinux_duplicate(rawValue)))
+    FileDescriptor(owning: try checkErrno(clinux_duplicate(rawValue)))
   }
 
   public borrowing func setNonblocking() throws(Errno) {
-    _ = try check(clinux_nonblocking(rawValue))
+    _ = try checkErrno(clinux_nonblocking(rawValue))
   }
 
   /// Reads up to `count` bytes. Returns no bytes at the end of the file, and throws
   /// `Errno.wouldBlock` if no data is available yet.
   public borrowing func read(_ count: Int) throws(Errno) -> Bytes {
     let number = rawValue
-    return try unsafe readInto(count) { pointer in unsafe clinux_read(number, pointer, count) }
+    return try unsafe readBytes(count) { pointer in unsafe clinux_read(number, pointer, count) }
   }
 
   /// Reads `count` bytes from `offset`, or fewer at the end of the file.
   public borrowing func read(_ count: Int, at offset: UInt64) throws(Errno) -> Bytes {
     let number = rawValue
-    return try unsafe readInto(count) { pointer in
+    return try unsafe readBytes(count) { pointer in
       var done: Int64 = 0
       while done < count {
         // Safety: writes after the bytes already read, and at most `count` bytes in total.
@@ -82,7 +82,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
     let written = unsafe bytes.withUnsafeBytes { pointer in
       unsafe clinux_write(number, pointer.baseAddress, pointer.count)
     }
-    return Int(try check(written))
+    return Int(try checkErrno(written))
   }
 
   public borrowing func write(_ bytes: Bytes) throws(Errno) {
@@ -104,46 +104,46 @@ public struct FileDescriptor: ~Copyable, Sendable {
       }
       return 0
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
   }
 
   /// Makes the written data and the file size durable with fdatasync(2).
-  public borrowing func syncData() throws(Errno) { _ = try check(clinux_fdatasync(rawValue)) }
+  public borrowing func syncData() throws(Errno) { _ = try checkErrno(clinux_fdatasync(rawValue)) }
 
   /// Calls fsync(2). For a directory, this makes its entries durable.
-  public borrowing func sync() throws(Errno) { _ = try check(clinux_fsync(rawValue)) }
+  public borrowing func sync() throws(Errno) { _ = try checkErrno(clinux_fsync(rawValue)) }
 
   /// Preallocates space. Throws `Errno.notSupported` if the file system cannot.
   public borrowing func allocate(from offset: UInt64, count: UInt64) throws(Errno) {
-    _ = try check(clinux_allocate(rawValue, Int64(offset), Int64(count)))
+    _ = try checkErrno(clinux_allocate(rawValue, Int64(offset), Int64(count)))
   }
 
   public borrowing func truncate(to size: UInt64) throws(Errno) {
-    _ = try check(clinux_truncate(rawValue, Int64(size)))
+    _ = try checkErrno(clinux_truncate(rawValue, Int64(size)))
   }
 
   public borrowing func status() throws(Errno) -> FileStatus {
     var status = clinux_status()
-    _ = try check(unsafe clinux_fstatus(rawValue, &status))
+    _ = try checkErrno(unsafe clinux_fstatus(rawValue, &status))
     return FileStatus(status)
   }
 
   /// Calls flock(2) without blocking. Returns false if another open file holds the lock. The lock
   /// is released when the last descriptor of this open file is closed, even by a crash.
   public borrowing func tryLock(exclusive: Bool = true) throws(Errno) -> Bool {
-    try check(clinux_lock(rawValue, exclusive ? 1 : 0, 0)) == 1
+    try checkErrno(clinux_lock(rawValue, exclusive ? 1 : 0, 0)) == 1
   }
 
   /// flock(2); blocks until the lock is free.
   public borrowing func lock(exclusive: Bool = true) throws(Errno) {
-    _ = try check(clinux_lock(rawValue, exclusive ? 1 : 0, 1))
+    _ = try checkErrno(clinux_lock(rawValue, exclusive ? 1 : 0, 1))
   }
 
-  public borrowing func unlock() throws(Errno) { _ = try check(clinux_unlock(rawValue)) }
+  public borrowing func unlock() throws(Errno) { _ = try checkErrno(clinux_unlock(rawValue)) }
 
   public var isTerminal: Bool { clinux_is_terminal(rawValue) == 1 }
 
-  private borrowing func readInto(
+  private borrowing func readBytes(
     _ count: Int, _ body: (UnsafeMutableRawPointer?) -> Int64
   ) throws(Errno) -> Bytes {
     var outcome: Int64 = 0
@@ -152,7 +152,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
       outcome = unsafe body(UnsafeMutableRawPointer(buffer.baseAddress))
       filled = max(0, Int(outcome))
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return Bytes(array)
   }
 }
@@ -168,7 +168,7 @@ public struct Pipe: ~Copyable {
     let outcome = unsafe ends.withUnsafeMutableBufferPointer {
       unsafe clinux_pipe($0.baseAddress)
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     reader = FileDescriptor(owning: ends[0])
     writer = FileDescriptor(owning: ends[1])
   }
@@ -207,7 +207,7 @@ public enum StandardStream: Int32, Sendable {
       let written = unsafe rest.withUnsafeBytes { pointer in
         unsafe clinux_write(rawValue, pointer.baseAddress, pointer.count)
       }
-      rest = rest.dropFirst(Int(try check(written)))
+      rest = rest.dropFirst(Int(try checkErrno(written)))
     }
   }
 
@@ -219,7 +219,7 @@ public enum StandardStream: Int32, Sendable {
       outcome = unsafe clinux_read(rawValue, buffer.baseAddress, count)
       filled = max(0, Int(outcome))
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return Bytes(array)
   }
 }

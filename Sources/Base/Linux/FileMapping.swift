@@ -24,7 +24,7 @@ internal import CLinux
     // descriptor.
     let outcome = unsafe clinux_map(descriptor.rawValue, count, &address)
     unsafe start = UnsafeRawPointer(address)
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
   }
 
   deinit {

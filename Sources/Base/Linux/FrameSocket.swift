@@ -12,7 +12,7 @@ public struct FrameSocket: ~Copyable {
   private static let frameBytesMax = 1518
 
   public init(link: UInt32, type: UInt16) throws(Errno) {
-    let number = try check(clinux_frame_open(Int32(link), type))
+    let number = try checkErrno(clinux_frame_open(Int32(link), type))
     descriptor = FileDescriptor(owning: number)
     self.link = Int32(link)
   }
@@ -20,9 +20,9 @@ public struct FrameSocket: ~Copyable {
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// Joins a multicast hardware address, so that its frames are also received.
-  public func join(_ group: [UInt8]) throws(Errno) {
+  public func joinMulticastGroup(_ group: [UInt8]) throws(Errno) {
     precondition(group.count == 6, "a hardware address has six bytes")
-    _ = try check(unsafe clinux_frame_join(rawValue, link, group))
+    _ = try checkErrno(unsafe clinux_frame_join(rawValue, link, group))
   }
 
   public func send(_ frame: Bytes) throws(Errno) { _ = try descriptor.writeSome(frame) }
@@ -33,11 +33,11 @@ public struct FrameSocket: ~Copyable {
 
 /// Keeps the host in an IPv6 multicast group on one link for the lifetime of this object. Switches
 /// with MLD snooping send a group's packets only to its members.
-public final class GroupMembership {
+public final class MulticastGroupMembership {
   private let descriptor: FileDescriptor
 
   public init(_ group: IPv6Address, link: UInt32) throws(Errno) {
-    let number = try check(unsafe clinux_group_open(Int32(link), IPAddress.v6(group).octets))
+    let number = try checkErrno(unsafe clinux_group_open(Int32(link), IPAddress.v6(group).octets))
     descriptor = FileDescriptor(owning: number)
   }
 }

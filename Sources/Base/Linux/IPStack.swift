@@ -11,7 +11,7 @@ public enum IPStack {
   /// Enables IP forwarding. Returns true if it was disabled before.
   @discardableResult
   public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
-    let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6Path("forwarding", of: "all")
+    let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6SysctlPath("forwarding", of: "all")
     guard try Files.read(path) == "0\n" else { return false }
     if family == .v6 { try keepAcceptingRouterAdvertisements() }
     try Files.open(path, .write).write("1")
@@ -24,11 +24,11 @@ public enum IPStack {
     guard isOn else {
       // The setting does not exist if the kernel has no IPv6 or the link's MTU is too small for
       // IPv6.
-      guard Files.exists(ipv6Path("disable_ipv6", of: link)) else { return }
-      return try set("disable_ipv6", of: link, to: "1")
+      guard Files.exists(ipv6SysctlPath("disable_ipv6", of: link)) else { return }
+      return try setIPv6Sysctl("disable_ipv6", of: link, to: "1")
     }
     // Duplicate address detection would make the link unusable for a second.
-    for name in ["accept_ra", "accept_dad", "disable_ipv6"] { try set(name, of: link, to: "0") }
+    for name in ["accept_ra", "accept_dad", "disable_ipv6"] { try setIPv6Sysctl(name, of: link, to: "0") }
   }
 
   /// By default, a router ignores router advertisements. A host that gets its default route from
@@ -36,10 +36,10 @@ public enum IPStack {
   private static func keepAcceptingRouterAdvertisements() throws(Errno) {
     for link in try Files.list(ipv6Directory) where !["all", "default", "lo"].contains(link) {
       do throws(Errno) {
-        guard try Files.read(ipv6Path("accept_ra", of: link)) == "1\n",
-          try Files.read(ipv6Path("forwarding", of: link)) == "0\n"
+        guard try Files.read(ipv6SysctlPath("accept_ra", of: link)) == "1\n",
+          try Files.read(ipv6SysctlPath("forwarding", of: link)) == "0\n"
         else { continue }
-        try set("accept_ra", of: link, to: "2")
+        try setIPv6Sysctl("accept_ra", of: link, to: "2")
       } catch .notFound {
         // The link was removed in the meantime.
         continue
@@ -47,11 +47,11 @@ public enum IPStack {
     }
   }
 
-  private static func set(_ name: String, of link: String, to value: Bytes) throws(Errno) {
-    try Files.open(ipv6Path(name, of: link), .write).write(value)
+  private static func setIPv6Sysctl(_ name: String, of link: String, to value: Bytes) throws(Errno) {
+    try Files.open(ipv6SysctlPath(name, of: link), .write).write(value)
   }
 
-  private static func ipv6Path(_ name: String, of link: String) -> String {
+  private static func ipv6SysctlPath(_ name: String, of link: String) -> String {
     "\(ipv6Directory)/\(link)/\(name)"
   }
 }

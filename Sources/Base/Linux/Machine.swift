@@ -29,7 +29,7 @@ public enum Machine {
     return String(text.split(byte: "\n").first ?? "")
   }
 
-  public static func randomWord() -> UInt64 {
+  public static func randomUInt64() -> UInt64 {
     var word: UInt64 = 0
     let outcome = unsafe clinux_random(&word, 8)
     precondition(outcome == 0, "getrandom fails only where the kernel lacks it")
@@ -43,7 +43,7 @@ public enum Machine {
     let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
       unsafe clinux_host_name($0.baseAddress, 256)
     }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
     return text(ofCString: buffer)
   }
 
@@ -76,13 +76,13 @@ public enum Machine {
   public static func openFilesLimit() throws(Errno) -> (soft: UInt64, hard: UInt64) {
     var soft: UInt64 = 0
     var hard: UInt64 = 0
-    _ = try check(unsafe clinux_limit_open_files(&soft, &hard))
+    _ = try checkErrno(unsafe clinux_limit_open_files(&soft, &hard))
     return (soft, hard)
   }
 
   public static func raiseOpenFilesLimit() throws(Errno) {
     let limit = try openFilesLimit()
-    _ = try check(clinux_set_limit_open_files(limit.hard, limit.hard))
+    _ = try checkErrno(clinux_set_limit_open_files(limit.hard, limit.hard))
   }
 
   /// Limits the freed memory that the allocator retains. Call it before starting threads.
@@ -117,7 +117,7 @@ public enum Machine {
 
   /// Makes orphaned descendants children of this process, so that it can reap them.
   public static func becomeSubreaper() throws(Errno) {
-    _ = try check(clinux_set_child_subreaper())
+    _ = try checkErrno(clinux_set_child_subreaper())
   }
 
   public static var processID: Int32 { clinux_process_id() }
@@ -149,7 +149,7 @@ public enum Thread {
       box.body()
     }
     if outcome < 0 { unsafe context.release() }
-    _ = try check(outcome)
+    _ = try checkErrno(outcome)
   }
 }
 

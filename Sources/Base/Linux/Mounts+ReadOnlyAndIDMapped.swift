@@ -7,7 +7,7 @@ extension Mounts {
   /// Opens a file through a detached read-only mount. A program that is executed from it cannot be
   /// overwritten through `/proc/PID/exe`.
   public static func readOnlyView(of path: String) throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(unsafe clinux_read_only_view(path)))
+    FileDescriptor(owning: try checkErrno(unsafe clinux_read_only_view(path)))
   }
 
   /// Creates an ID-mapped bind mount, so that the user namespace sees the same owners as the host.
@@ -15,7 +15,7 @@ extension Mounts {
     _ source: String, at target: String, idMappedTo userNamespace: borrowing FileDescriptor,
     isReadOnly: Bool
   ) throws(Errno) {
-    _ = try check(
+    _ = try checkErrno(
       unsafe clinux_bind_shifted(source, target, userNamespace.rawValue, isReadOnly ? 1 : 0))
   }
 }

@@ -32,13 +32,13 @@ public enum Namespaces {
       let owner = try Files.open(users, .read)
       defer { extendLifetime(owner) }
       return try withChildProcess(kind.flag, users: owner.rawValue) { child throws(Errno) in
-        try pin("\(child)/ns/\(kind.rawValue)", at: path)
+        try bindMountNamespace("\(child)/ns/\(kind.rawValue)", at: path)
       }
     }
     let original = try Files.open(kind.currentThreadPath, .read)
-    _ = try check(clinux_namespace_make(kind.flag))
-    defer { restore(to: original, kind) }
-    try pin(kind.currentThreadPath, at: path)
+    _ = try checkErrno(clinux_namespace_make(kind.flag))
+    defer { restoreNamespace(to: original, kind) }
+    try bindMountNamespace(kind.currentThreadPath, at: path)
   }
 
   /// Creates and pins a user namespace that maps user and group IDs, starting at 0, to `hostIDs`.
@@ -47,25 +47,25 @@ public enum Namespaces {
     try withChildProcess(userNamespaceFlag, users: -1) { child throws(Errno) in
       try Files.open(child + "/uid_map", .write).write(map)
       try Files.open(child + "/gid_map", .write).write(map)
-      try pin(child + "/ns/user", at: path)
+      try bindMountNamespace(child + "/ns/user", at: path)
     }
   }
 
   /// Runs `body` with the calling thread in a pinned namespace.
-  public static func within<Value: ~Copyable>(
+  public static func withNamespace<Value: ~Copyable>(
     _ kind: Kind, at path: String, _ body: () throws(Errno) -> Value
   ) throws(Errno) -> Value {
     let original = try Files.open(kind.currentThreadPath, .read)
     try enter(Files.open(path, .read), kind)
-    defer { restore(to: original, kind) }
+    defer { restoreNamespace(to: original, kind) }
     return try body()
   }
 
   /// Runs `body` in a network namespace. Sockets that it creates stay in that namespace.
-  public static func within<Value: ~Copyable>(
+  public static func withNamespace<Value: ~Copyable>(
     network path: String, _ body: () throws(Errno) -> Value
   ) throws(Errno) -> Value {
-    try within(.network, at: path, body)
+    try withNamespace(.network, at: path, body)
   }
 
   /// Moves the calling thread to a pinned network namespace.
@@ -75,22 +75,22 @@ public enum Namespaces {
 
   public static func setHostName(_ name: String, in path: String) throws(Errno) {
     // Safety: the call reads the name up to its zero and keeps no pointer.
-    _ = try within(.uts, at: path) { () throws(Errno) in
-      try check(unsafe clinux_set_host_name(name))
+    _ = try withNamespace(.uts, at: path) { () throws(Errno) in
+      try checkErrno(unsafe clinux_set_host_name(name))
     }
   }
 
   private static func enter(_ namespace: borrowing FileDescriptor, _ kind: Kind) throws(Errno) {
-    _ = try check(clinux_namespace_enter(namespace.rawValue, kind.flag))
+    _ = try checkErrno(clinux_namespace_enter(namespace.rawValue, kind.flag))
   }
 
   /// Must not fail, or the thread would do all its later work in the wrong namespace.
-  private static func restore(to original: borrowing FileDescriptor, _ kind: Kind) {
+  private static func restoreNamespace(to original: borrowing FileDescriptor, _ kind: Kind) {
     let outcome = clinux_namespace_enter(original.rawValue, kind.flag)
     precondition(outcome == 0, "a thread can return to its own namespace")
   }
 
-  private static func pin(_ namespace: String, at path: String) throws(Errno) {
+  private static func bindMountNamespace(_ namespace: String, at path: String) throws(Errno) {
     try Files.open(path, [.read, .create]).close()
     try Mounts.mount(namespace, at: path, .bind)
   }
@@ -100,7 +100,7 @@ public enum Namespaces {
   private static func withChildProcess(
     _ flag: Int32, users: Int32, _ body: (String) throws(Errno) -> Void
   ) throws(Errno) {
-    let child = Process(pid: try check(clinux_namespace_hold(users, flag)))
+    let child = Process(pid: try checkErrno(clinux_namespace_hold(users, flag)))
     let outcome = Result { () throws(Errno) in try body("/proc/\(child.pid)") }
     try child.signal(.kill)
     _ = try child.wait()

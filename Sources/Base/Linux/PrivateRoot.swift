@@ -20,24 +20,24 @@ public struct PrivateRoot {
   /// Moves the process to a new mount namespace. `staging` is an empty directory.
   public init(staging: String) throws(Errno) {
     self.staging = staging
-    _ = try check(clinux_namespace_make(Self.mountNamespaceFlag))
+    _ = try checkErrno(clinux_namespace_make(Self.mountNamespaceFlag))
     try Mounts.mount("", at: "/", [.makeSlave, .recursive])
     try mountTmpfs("")
     try Files.open(staging + Self.marker, [.read, .create]).close()
-    for path in Self.systemDirectories where Files.exists(path) { try bind(path, [.recursive]) }
+    for path in Self.systemDirectories where Files.exists(path) { try bindMount(path, [.recursive]) }
     // /etc/resolv.conf often links to a file in /run. The mounts below it belong to pods.
-    if Files.exists("/run") { try bind("/run", []) }
+    if Files.exists("/run") { try bindMount("/run", []) }
   }
 
   /// Adds a file or a directory, without the mounts below it.
-  public func add(_ path: String, isWritable: Bool) throws(Errno) {
-    try bind(path, [])
+  public func addHostPath(_ path: String, isWritable: Bool) throws(Errno) {
+    try bindMount(path, [])
     let flags: Mounts.Flags = [.remount, .bind, .noSetUID, .noDevices, .noExec]
     try Mounts.mount("", at: staging + path, isWritable ? flags : flags.union(.readOnly))
   }
 
   /// Adds a file that the process can read, in place of the host's file with that path.
-  public func add(_ contents: Bytes, at path: String) throws(Errno) {
+  public func addFile(_ contents: Bytes, at path: String) throws(Errno) {
     let copy = "\(staging)/.copy-\(try Files.list(staging).count)"
     try Files.open(copy, [.write, .create, .exclusive]).write(contents)
     try Files.setMode(copy, 0o444)
@@ -47,10 +47,10 @@ public struct PrivateRoot {
 
   public consuming func enter() throws(Errno) {
     // Safety: the call reads the path, and keeps no pointer.
-    _ = try check(unsafe clinux_replace_root(staging))
+    _ = try checkErrno(unsafe clinux_replace_root(staging))
   }
 
-  private func bind(_ path: String, _ flags: Mounts.Flags) throws(Errno) {
+  private func bindMount(_ path: String, _ flags: Mounts.Flags) throws(Errno) {
     try makeMountPoint(path, isDirectory: try Files.status(path).kind == .directory)
     try Mounts.mount(path, at: staging + path, flags.union(.bind))
   }

@@ -30,12 +30,12 @@ public enum Privileges {
     throws(Errno)
   {
     // Safety: the call reads the given number of groups, and keeps no pointer.
-    _ = try check(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
+    _ = try checkErrno(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
   }
 
   /// Drops the capabilities that `switchUser` retained, in all threads. Does nothing if there are
   /// none.
-  public static func release() {
+  public static func dropCapabilities() {
     precondition(clinux_release_privileges() == 0, "a process can always drop its saved user ID")
   }
 

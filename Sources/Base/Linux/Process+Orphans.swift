@@ -14,7 +14,7 @@ extension Process {
   }
 
   /// Returns the exit status of a zombie process, or nil for any other process.
-  public static func exit(ofZombie pid: Int32, startTicks: UInt64) -> ProcessExit? {
+  public static func exitStatus(ofZombie pid: Int32, startTicks: UInt64) -> ProcessExit? {
     do throws(Errno) {
       _ = try Files.linkTarget("/proc/\(pid)/exe")
     } catch {
@@ -44,6 +44,6 @@ extension ProcessDescriptor {
 
   /// Duplicates descriptor `number` of the process with pidfd_getfd(2).
   public func copyDescriptor(_ number: Int32) throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(clinux_pidfd_copy_descriptor(rawValue, number)))
+    FileDescriptor(owning: try checkErrno(clinux_pidfd_copy_descriptor(rawValue, number)))
   }
 }

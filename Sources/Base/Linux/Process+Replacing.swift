@@ -7,7 +7,7 @@ extension Process {
   public static func exec(_ arguments: [String]) -> Errno {
     precondition(!arguments.isEmpty, "a command line names a program")
     // Safety: the kernel copies the strings during the call.
-    let outcome = unsafe CStrings(arguments).withPointers {
+    let outcome = unsafe CStringArray(arguments).withPointers {
       unsafe clinux_execute(arguments[0], $0)
     }
     return Errno(rawValue: -outcome)
@@ -26,7 +26,7 @@ extension ProcessDescriptor {
       let outcome = clinux_pidfd_copy_descriptor(rawValue, number)
       // It was closed meanwhile.
       if -outcome == Errno.badDescriptor.rawValue { continue }
-      let socket = Socket(owning: try check(outcome))
+      let socket = Socket(owning: try checkErrno(outcome))
       guard clinux_is_listening(socket.rawValue) == 1 else { continue }
       let localAddress = try socket.localAddress()
       let isSameHost =

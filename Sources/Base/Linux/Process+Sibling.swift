@@ -17,7 +17,7 @@ extension Process {
     let capacity = try Files.read("/proc/self/cmdline").count
     var line = Array(arguments.joined(separator: "\0").utf8.prefix(capacity - 1))
     line += repeatElement(0, count: capacity - line.count)
-    let pid = try check(clinux_fork_sibling(output.rawValue))
+    let pid = try checkErrno(clinux_fork_sibling(output.rawValue))
     guard pid == 0 else { return Process(pid: pid) }
     unsafe clinux_set_command_line(line, line.count)
     return nil

@@ -56,14 +56,14 @@ public struct ProcessSpecification: Sendable {
 }
 
 extension ProcessSpecification {
-  fileprivate func withSpawn(
+  fileprivate func withSpawnArguments(
     _ body: (UnsafePointer<clinux_spawn>) -> Int32
   ) throws(Errno) -> Int32 {
     let texts = arguments + (environment ?? []) + cgroupFiles + [path, directory ?? ""]
     guard !texts.contains(where: { $0.utf8.contains(0) }) else { throw .invalid }
-    let argumentTexts = CStrings(arguments)
-    let environmentTexts = environment.map(CStrings.init)
-    let cgroupTexts = CStrings(cgroupFiles)
+    let argumentTexts = CStringArray(arguments)
+    let environmentTexts = environment.map(CStringArray.init)
+    let cgroupTexts = CStringArray(cgroupFiles)
     let numbers = descriptors.map { $0 ?? -1 }
     var spawn = unsafe clinux_spawn()
     unsafe spawn.new_session = newSession ? 1 : 0
@@ -98,26 +98,26 @@ extension ProcessSpecification {
         }
       }
     }
-    return try check(outcome)
+    return try checkErrno(outcome)
   }
 }
 
 /// A child process that is paused before exec, so that its PID can be persisted first. If this
 /// value is destroyed without `resume`, even by a crash of this process, the child exits without
 /// running anything. It must still be reaped.
-public struct GatedProcess: ~Copyable {
+public struct PausedChildProcess: ~Copyable {
   public let pid: Int32
   private var gate: clinux_gate
 
   public init(_ specification: ProcessSpecification) throws(Errno) {
     var gate = clinux_gate()
-    pid = try unsafe specification.withSpawn { unsafe clinux_spawn_gated($0, &gate) }
+    pid = try unsafe specification.withSpawnArguments { unsafe clinux_spawn_gated($0, &gate) }
     self.gate = gate
   }
 
-  public init(_ specification: PauseSpecification) throws(Errno) {
+  public init(_ specification: PauseProcessSpecification) throws(Errno) {
     var gate = clinux_gate()
-    pid = try specification.start(at: &gate)
+    pid = try specification.spawnPaused(at: &gate)
     self.gate = gate
   }
 
@@ -131,7 +131,7 @@ public struct GatedProcess: ~Copyable {
     var gate = gate
     let pid = pid
     discard self
-    return try Process(pid: check(unsafe clinux_gate_open(pid, &gate)))
+    return try Process(pid: checkErrno(unsafe clinux_gate_open(pid, &gate)))
   }
 }
 
@@ -148,43 +148,43 @@ public struct Process: Sendable, Hashable {
   /// Starts a process with default signal handlers and an empty signal mask. Returns once exec has
   /// succeeded, and otherwise throws the child's error.
   public static func spawn(_ specification: ProcessSpecification) throws(Errno) -> Process {
-    try Process(pid: unsafe specification.withSpawn { unsafe clinux_spawn($0) })
+    try Process(pid: unsafe specification.withSpawnArguments { unsafe clinux_spawn($0) })
   }
 
   /// Reaps the child if it has ended; nil while it runs.
-  public func poll() throws(Errno) -> ProcessExit? {
+  public func reapIfExited() throws(Errno) -> ProcessExit? {
     var status: Int32 = 0
-    let reaped = try check(unsafe clinux_wait(pid, 0, &status))
+    let reaped = try checkErrno(unsafe clinux_wait(pid, 0, &status))
     return reaped == 0 ? nil : ProcessExit(status: status)
   }
 
   /// Waits for the child to exit and reaps it.
   public func wait() throws(Errno) -> ProcessExit {
     var status: Int32 = 0
-    _ = try check(unsafe clinux_wait(pid, 1, &status))
+    _ = try checkErrno(unsafe clinux_wait(pid, 1, &status))
     return ProcessExit(status: status)
   }
 
   /// Reaps any exited child. Returns nil if none has exited, and throws `Errno.noChild` if there
   /// are no children.
-  public static func pollAny() throws(Errno) -> (pid: Int32, exit: ProcessExit)? {
+  public static func reapAnyExitedChild() throws(Errno) -> (pid: Int32, exit: ProcessExit)? {
     var status: Int32 = 0
-    let reaped = try check(unsafe clinux_wait(-1, 0, &status))
+    let reaped = try checkErrno(unsafe clinux_wait(-1, 0, &status))
     return reaped == 0 ? nil : (reaped, ProcessExit(status: status))
   }
 
   public func signal(_ signal: Signal) throws(Errno) {
-    _ = try check(clinux_kill(pid, signal.number))
+    _ = try checkErrno(clinux_kill(pid, signal.number))
   }
 
   /// Signals a process group, named by its leader's pid.
   public static func signalGroup(_ group: Int32, _ signal: Signal) throws(Errno) {
     precondition(group > 1, "a group is named by a pid above 1")
-    _ = try check(clinux_kill(-group, signal.number))
+    _ = try checkErrno(clinux_kill(-group, signal.number))
   }
 
   /// Returns the path of a command's executable. Searches `path` unless the command contains a `/`.
-  public static func find(_ command: String, path: String) -> String? {
+  public static func findExecutable(_ command: String, path: String) -> String? {
     if command.contains(byte: "/") { return Files.exists(command) ? command : nil }
     for directory in path.split(byte: ":") {
       let candidate = directory + "/" + command
@@ -202,18 +202,18 @@ public struct ProcessDescriptor: ~Copyable, Sendable {
 
   /// Throws `noProcess` if no process has the PID.
   public init(pid: Int32) throws(Errno) {
-    descriptor = FileDescriptor(owning: try check(clinux_pidfd_open(pid)))
+    descriptor = FileDescriptor(owning: try checkErrno(clinux_pidfd_open(pid)))
   }
 
   public var rawValue: Int32 { descriptor.rawValue }
 
   public func signal(_ signal: Signal) throws(Errno) {
-    _ = try check(clinux_pidfd_signal(descriptor.rawValue, signal.number))
+    _ = try checkErrno(clinux_pidfd_signal(descriptor.rawValue, signal.number))
   }
 }
 
 /// Strings as a null-terminated array of C strings.
-final class CStrings {
+final class CStringArray {
   private let bytes: [[CChar]]
 
   init(_ texts: [String]) {

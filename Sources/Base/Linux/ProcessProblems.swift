@@ -7,9 +7,9 @@ public import Base
 public enum ProcessProblems {
   private final class Storage: Sendable {
     let file: FileDescriptor
-    let bySource = Guarded<[String: [Problem]]>([:])
+    let bySource = Guarded<[String: [OperationalProblem]]>([:])
 
-    init() throws(Errno) { file = try Files.inMemory(named: ProcessProblems.fileName) }
+    init() throws(Errno) { file = try Files.makeMemoryFile(named: ProcessProblems.fileName) }
   }
 
   private static let fileName = "keelson-problems"
@@ -20,12 +20,12 @@ public enum ProcessProblems {
   private static let fieldBytesMax = 800
 
   /// Creates the file. Call it when the process starts, so that the descriptor has a low number.
-  public static func open() { _ = storage }
+  public static func createFile() { _ = storage }
 
   /// Replaces the problems of one part of the process. Any thread may call it.
-  public static func set(_ problems: [Problem], of source: String) {
+  public static func set(_ problems: [OperationalProblem], of source: String) {
     guard let storage else { return }
-    storage.bySource.with { bySource in
+    storage.bySource.withLock { bySource in
       let problems = Array(problems.prefix(countMax))
       guard problems != bySource[source] ?? [] else { return }
       var changed = bySource
@@ -38,7 +38,7 @@ public enum ProcessProblems {
   }
 
   /// Returns the problems of a process. A process from an earlier release reports none.
-  public static func read(pid: Int32) -> [Problem] {
+  public static func read(pid: Int32) -> [OperationalProblem] {
     let path = (3..<descriptorsMax).lazy.map { "/proc/\(pid)/fd/\($0)" }.first {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true
     }
@@ -51,14 +51,14 @@ public enum ProcessProblems {
   }
 
   /// The format is the line "LENGTH CHECKSUM", and then four lines for each problem.
-  private static func encoded(_ problems: [Problem]) -> Bytes {
+  private static func encoded(_ problems: [OperationalProblem]) -> Bytes {
     let fields = problems.flatMap { [$0.kind.rawValue, $0.subject, $0.message, $0.fix] }
     let body = Bytes(
       fields.flatMap { $0.utf8.prefix(fieldBytesMax).map { $0 == 10 ? 0 : $0 } + [10] })
     return Bytes(joining: [Bytes("\(body.count) \(CRC32C.checksum(body))\n"), body])
   }
 
-  private static func decoded(_ bytes: Bytes) -> [Problem]? {
+  private static func decoded(_ bytes: Bytes) -> [OperationalProblem]? {
     let all = bytes.array
     guard let end = all.firstIndex(of: 10) else { return all.isEmpty ? [] : nil }
     let header = String(decoding: all[..<end], as: UTF8.self).split(byte: " ")
@@ -69,8 +69,8 @@ public enum ProcessProblems {
       String(decoding: $0.map { $0 == 0 ? 10 : $0 }, as: UTF8.self)
     }
     return stride(from: 0, to: fields.count - 3, by: 4).map {
-      Problem(
-        Problem.Kind(rawValue: fields[$0]) ?? .other, subject: fields[$0 + 1], fields[$0 + 2],
+      OperationalProblem(
+        OperationalProblem.Kind(rawValue: fields[$0]) ?? .other, subject: fields[$0 + 1], fields[$0 + 2],
         fix: fields[$0 + 3])
     }
   }

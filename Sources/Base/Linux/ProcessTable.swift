@@ -59,13 +59,13 @@ public struct ProcessStatus: Hashable, Sendable {
     let fields = bytes[close...].dropFirst().split(maxSplits: 22) { $0 <= UInt8(ascii: " ") }
       .map(Substring.init)
     // Field 3 in the manual page is the first after the command.
-    func number(_ field: Int) -> Int64? {
+    func numericField(_ field: Int) -> Int64? {
       fields.count > field - 3 ? Int64(fields[field - 3]) : nil
     }
     guard let pid = Int32(line[..<open].trimmingSpaces), let state = fields.first?.first,
-      let parent = number(4), let group = number(5), let session = number(6),
-      let flags = number(9),
-      let user = number(14), let system = number(15), let threads = number(20),
+      let parent = numericField(4), let group = numericField(5), let session = numericField(6),
+      let flags = numericField(9),
+      let user = numericField(14), let system = numericField(15), let threads = numericField(20),
       fields.count > 21, let start = UInt64(fields[19]), let pages = UInt64(fields[21])
     else { return nil }
     let ticksPerSecond = Int64(clinux_clock_ticks_per_second())

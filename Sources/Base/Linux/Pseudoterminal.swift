@@ -6,17 +6,17 @@ public enum Pseudoterminal {
   /// Opens a new terminal and returns its master. Reads fail with `inputOutput` once the peer is
   /// closed.
   public static func open() throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(clinux_terminal_open()))
+    FileDescriptor(owning: try checkErrno(clinux_terminal_open()))
   }
 
   public static func openPeer(of master: borrowing FileDescriptor) throws(Errno) -> FileDescriptor {
-    FileDescriptor(owning: try check(clinux_terminal_open_peer(master.rawValue)))
+    FileDescriptor(owning: try checkErrno(clinux_terminal_open_peer(master.rawValue)))
   }
 
   /// Sets the size; the program in the foreground gets SIGWINCH.
   public static func resize(
     _ master: borrowing FileDescriptor, columns: UInt16, rows: UInt16
   ) throws(Errno) {
-    _ = try check(clinux_terminal_resize(master.rawValue, columns, rows))
+    _ = try checkErrno(clinux_terminal_resize(master.rawValue, columns, rows))
   }
 }

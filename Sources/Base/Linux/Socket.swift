@@ -12,7 +12,7 @@ public struct Socket: ~Copyable {
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// Returns the descriptor, which the caller must close.
-  public consuming func release() -> Int32 { descriptor.release() }
+  public consuming func releaseDescriptor() -> Int32 { descriptor.releaseDescriptor() }
 
   /// A listening socket. Port 0 lets the kernel choose: see `localAddress`.
   ///
@@ -41,14 +41,14 @@ public struct Socket: ~Copyable {
   ) throws(Errno) -> Socket {
     let socket = try open(for: address)
     // Otherwise, a restarted server must wait for the TIME_WAIT of its old connections.
-    _ = try check(clinux_reuse_address(socket.rawValue))
-    if bindsFreely { _ = try check(clinux_free_bind(socket.rawValue)) }
+    _ = try checkErrno(clinux_reuse_address(socket.rawValue))
+    if bindsFreely { _ = try checkErrno(clinux_free_bind(socket.rawValue)) }
     if case .v6 = address.host {
-      _ = try check(clinux_v6_only(socket.rawValue, isV6Only ? 1 : 0))
+      _ = try checkErrno(clinux_v6_only(socket.rawValue, isV6Only ? 1 : 0))
     }
     var system = address.system
-    _ = try check(unsafe clinux_bind(socket.rawValue, &system))
-    _ = try check(clinux_listen(socket.rawValue, backlog))
+    _ = try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
+    _ = try checkErrno(clinux_listen(socket.rawValue, backlog))
     return socket
   }
 
@@ -56,10 +56,10 @@ public struct Socket: ~Copyable {
   /// result.
   public static func connect(to address: SocketAddress) throws(Errno) -> Socket {
     let socket = try open(for: address)
-    _ = try check(clinux_no_delay(socket.rawValue))
+    _ = try checkErrno(clinux_no_delay(socket.rawValue))
     var system = address.system
     let outcome = unsafe clinux_connect(socket.rawValue, &system)
-    if -outcome != Errno.inProgress.rawValue { _ = try check(outcome) }
+    if -outcome != Errno.inProgress.rawValue { _ = try checkErrno(outcome) }
     return socket
   }
 
@@ -67,47 +67,47 @@ public struct Socket: ~Copyable {
     var peer = clinux_address()
     let outcome = unsafe clinux_accept(rawValue, &peer)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
-    let socket = Socket(owning: try check(outcome))
+    let socket = Socket(owning: try checkErrno(outcome))
     // A Unix socket has no address family that `peer` can hold, and no TCP_NODELAY option.
-    if peer.family != 0 { _ = try check(clinux_no_delay(socket.rawValue)) }
+    if peer.family != 0 { _ = try checkErrno(clinux_no_delay(socket.rawValue)) }
     return AcceptedSocket(socket: socket, peer: SocketAddress(peer))
   }
 
   public func localAddress() throws(Errno) -> SocketAddress {
     var system = clinux_address()
-    _ = try check(unsafe clinux_local_address(rawValue, &system))
+    _ = try checkErrno(unsafe clinux_local_address(rawValue, &system))
     return SocketAddress(system)
   }
 
   public func peerAddress() throws(Errno) -> SocketAddress {
     var system = clinux_address()
-    _ = try check(unsafe clinux_peer_address(rawValue, &system))
+    _ = try checkErrno(unsafe clinux_peer_address(rawValue, &system))
     return SocketAddress(system)
   }
 
   /// Throws and clears the socket's pending error (SO_ERROR), if any.
-  public func pendingError() throws(Errno) {
-    _ = try check(clinux_socket_error(rawValue))
+  public func throwPendingError() throws(Errno) {
+    _ = try checkErrno(clinux_socket_error(rawValue))
   }
 
   /// Enables TCP keep-alive probes, which detect an unreachable peer.
   public func setKeepAlive(
     idleSeconds: Int32, intervalSeconds: Int32, probes: Int32
   ) throws(Errno) {
-    _ = try check(clinux_keep_alive(rawValue, idleSeconds, intervalSeconds, probes))
+    _ = try checkErrno(clinux_keep_alive(rawValue, idleSeconds, intervalSeconds, probes))
   }
 
   /// Returns the amount of output that the peer has not yet acknowledged.
-  public func outputQueue() throws(Errno) -> OutputQueue {
+  public func outputQueueSize() throws(Errno) -> OutputQueueSize {
     var unacknowledged: Int32 = 0
     var unsent: Int32 = 0
-    _ = try check(unsafe clinux_output_queue(rawValue, &unacknowledged, &unsent))
-    return OutputQueue(unacknowledged: Int(unacknowledged), unsent: Int(unsent))
+    _ = try checkErrno(unsafe clinux_output_queue(rawValue, &unacknowledged, &unsent))
+    return OutputQueueSize(unacknowledged: Int(unacknowledged), unsent: Int(unsent))
   }
 
   /// Sends FIN. The peer sees the end of the stream after the data already written.
   public func shutdownWrite() throws(Errno) {
-    _ = try check(clinux_shutdown_write(rawValue))
+    _ = try checkErrno(clinux_shutdown_write(rawValue))
   }
 
   /// Returns the number of bytes sent, or nil if the kernel's buffer is full.
@@ -115,7 +115,7 @@ public struct Socket: ~Copyable {
     // Safety: the kernel reads within the buffer's bounds during the call.
     let outcome = unsafe clinux_send(rawValue, bytes.baseAddress, bytes.count)
     if -outcome == Int64(Errno.wouldBlock.rawValue) { return nil }
-    return Int(try check(outcome))
+    return Int(try checkErrno(outcome))
   }
 
   /// Returns the number of bytes received, 0 at the end of the stream, or nil if no data is
@@ -124,19 +124,19 @@ public struct Socket: ~Copyable {
     // Safety: the kernel writes within the buffer's bounds during the call.
     let outcome = unsafe clinux_receive(rawValue, bytes.baseAddress, bytes.count)
     if -outcome == Int64(Errno.wouldBlock.rawValue) { return nil }
-    return Int(try check(outcome))
+    return Int(try checkErrno(outcome))
   }
 
   private static func open(for address: SocketAddress) throws(Errno) -> Socket {
     switch address.host {
-    case .v4: Socket(owning: try check(clinux_socket(4)))
-    case .v6: Socket(owning: try check(clinux_socket(6)))
+    case .v4: Socket(owning: try checkErrno(clinux_socket(4)))
+    case .v6: Socket(owning: try checkErrno(clinux_socket(6)))
     }
   }
 }
 
 /// How many bytes of a socket's output the kernel still holds.
-public struct OutputQueue: Hashable, Sendable {
+public struct OutputQueueSize: Hashable, Sendable {
   /// All bytes that the peer has not acknowledged, including unsent bytes.
   public let unacknowledged: Int
   /// The bytes that are not yet sent because of flow control or congestion.

@@ -89,7 +89,7 @@ public struct SocketAddress: Hashable, Sendable {
 
   /// Returns the address families that a listener on this address should accept. A wildcard
   /// excludes the other family if one of `others` listens for that family on the same port.
-  public func families(beside others: [SocketAddress]) -> ListeningFamilies {
+  public func listeningFamilies(beside others: [SocketAddress]) -> ListeningFamilies {
     let isShared = others.contains {
       $0.port == port && port != 0 && $0.host.isV4 != host.isV4
     }
@@ -123,7 +123,7 @@ public enum ResolveError: Error, Hashable, Sendable {
   case system(host: String, Errno)
 }
 
-public enum Resolver {
+public enum HostNameResolver {
   /// Returns the addresses of a host name in the order to try. Literals and `localhost` resolve
   /// immediately (RFC 6761 section 6.3). Other names block on the system's resolver.
   public static func resolve(

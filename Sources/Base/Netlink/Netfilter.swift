@@ -6,5 +6,5 @@ public enum Netfilter {
   static let headerBytes = 4
 
   /// Encodes a struct nfgenmsg. A request without a family applies to all families.
-  static func header(_ family: IPFamily?) -> Bytes { Bytes([family?.number ?? 0, 0, 0, 0]) }
+  static func encodeHeader(_ family: IPFamily?) -> Bytes { Bytes([family?.number ?? 0, 0, 0, 0]) }
 }

@@ -34,7 +34,7 @@ public struct NetlinkAttribute: Equatable, Sendable {
     self.init(type | Self.nestedFlag, bytes: attributes.encoded)
   }
 
-  public static func all(in bytes: Bytes) throws(NetlinkError) -> [NetlinkAttribute] {
+  public static func decodeAll(in bytes: Bytes) throws(NetlinkError) -> [NetlinkAttribute] {
     var attributes: [NetlinkAttribute] = []
     var rest = bytes
     while !rest.isEmpty {
@@ -46,7 +46,7 @@ public struct NetlinkAttribute: Equatable, Sendable {
     return attributes
   }
 
-  public func nested() throws(NetlinkError) -> [NetlinkAttribute] { try Self.all(in: value) }
+  public func nestedAttributes() throws(NetlinkError) -> [NetlinkAttribute] { try Self.decodeAll(in: value) }
 
   public func number<Value: FixedWidthInteger>(_: Value.Type = Value.self) throws(NetlinkError)
     -> Value
@@ -69,7 +69,7 @@ extension [NetlinkAttribute] {
     first { $0.type & NetlinkAttribute.numberMask == type }
   }
 
-  func required(_ type: UInt16) throws(NetlinkError) -> NetlinkAttribute {
+  func requiredAttribute(_ type: UInt16) throws(NetlinkError) -> NetlinkAttribute {
     guard let attribute = self[type: type] else { throw .malformed }
     return attribute
   }

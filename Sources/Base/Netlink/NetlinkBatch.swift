@@ -21,6 +21,6 @@ public struct NetlinkBatch: Sendable {
     type: UInt16, flags: NetlinkMessage.Flags = [], _ payload: (inout NetlinkWriter) -> Void
   ) {
     count += 1
-    writer.message(type, flags.union(.request), sequence: UInt32(count), payload)
+    writer.writeMessage(type, flags.union(.request), sequence: UInt32(count), payload)
   }
 }

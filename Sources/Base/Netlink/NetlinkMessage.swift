@@ -50,11 +50,11 @@ public struct NetlinkMessage: Equatable, Sendable {
 
   public var encoded: Bytes {
     var writer = NetlinkWriter()
-    writer.message(type, flags, sequence: sequence) { $0.buffer.write(payload) }
+    writer.writeMessage(type, flags, sequence: sequence) { $0.buffer.write(payload) }
     return writer.buffer.take()
   }
 
-  public static func all(in datagram: Bytes) throws(NetlinkError) -> [NetlinkMessage] {
+  public static func decodeAll(in datagram: Bytes) throws(NetlinkError) -> [NetlinkMessage] {
     var messages: [NetlinkMessage] = []
     var rest = datagram
     while !rest.isEmpty {
@@ -73,7 +73,7 @@ public struct NetlinkMessage: Equatable, Sendable {
   /// Reads the attributes that follow the family's header.
   public func attributes(after headerBytes: Int) throws(NetlinkError) -> [NetlinkAttribute] {
     guard payload.count >= headerBytes else { throw .malformed }
-    return try NetlinkAttribute.all(in: payload.dropFirst(headerBytes))
+    return try NetlinkAttribute.decodeAll(in: payload.dropFirst(headerBytes))
   }
 
   /// Returns the result of a request (0 or an errno) if this is its final message, and nil
@@ -85,7 +85,7 @@ public struct NetlinkMessage: Equatable, Sendable {
   }
 
   /// Returns the kernel's extended error message (`NLMSGERR_ATTR_MSG`), if any.
-  public func explanation() throws(NetlinkError) -> String? {
+  public func extendedErrorMessage() throws(NetlinkError) -> String? {
     guard flags.contains(.hasExtendedAck), try statusCode() != nil else { return nil }
     var start = 4
     if type == Self.errorType {
@@ -93,7 +93,7 @@ public struct NetlinkMessage: Equatable, Sendable {
         flags.contains(.capped) ? Self.headerBytes : Int(try payload.number(UInt32.self, at: 4))
     }
     guard start <= payload.count else { throw .malformed }
-    let attributes = try NetlinkAttribute.all(in: payload.dropFirst(aligned: start))
+    let attributes = try NetlinkAttribute.decodeAll(in: payload.dropFirst(aligned: start))
     return attributes[type: Self.explanationAttribute]?.text
   }
 }

@@ -22,16 +22,16 @@ public final class APIServer {
   private let tokens: TokenKeys?
   private let metrics: APIServerMetrics
   private let host: CoreHost<APICore>
-  private let usage: AgentUsage
+  private let usage: NodeUsageFetcher
   private let agents: HTTPClient?
   private let externalCaller: OutboundCaller
   private let frontProxy: FrontProxy
   private let auditLog: AuditLog?
-  private var storeCaller: StoreCaller?
+  private var storeCaller: StoreEffectExecutor?
   private var dispatcher: RequestDispatcher?
-  private var responses: GzipResponses?
+  private var responses: GzipResponseCompressor?
   private var upstreams: UpstreamProxy?
-  private var dashboard: DashboardRequests?
+  private var dashboard: DashboardRequestRunner?
   private var history: HistoryService?
   private var issuerChecks: RepeatingTimer?
   private var onReady: (() -> Void)?
@@ -73,31 +73,31 @@ public final class APIServer {
     metrics.requests.customResource = { host.core.resource(for: $0) }
     let agentSettings = configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }
     agents = agentSettings.map { HTTPClient(loop: loop, settings: $0) }
-    usage = AgentUsage(settings: agentSettings, loop: loop, logger: logger) {
+    usage = NodeUsageFetcher(settings: agentSettings, loop: loop, logger: logger) {
       host.enqueue(.shellResponded($0, .usage($1)))
     }
     externalCaller = OutboundCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
     // With one connection, the store sends the events of both watches together.
-    let storeCaller = StoreCaller(client: client, logger: logger) { [weak self] event in
-      if self?.history?.handle(event) != true { host.enqueue(.store(event)) }
+    let storeCaller = StoreEffectExecutor(client: client, logger: logger) { [weak self] event in
+      if self?.history?.tryHandle(event) != true { host.enqueue(.store(event)) }
     }
     self.storeCaller = storeCaller
-    host.onStep = { [weak self] in self?.handleStep(in: $0) }
+    host.onStep = { [weak self] in self?.handleStepCompleted(in: $0) }
     host.setEffectHandler { [weak self] in self?.perform($0) }
     let dispatcher = RequestDispatcher(loop: loop, logger: logger, metrics: metrics.requests) {
       [weak self] event in
       self?.receive(event)
     }
     self.dispatcher = dispatcher
-    responses = GzipResponses(dispatcher: dispatcher, workers: workers, loop: loop) {
+    responses = GzipResponseCompressor(dispatcher: dispatcher, workers: workers, loop: loop) {
       host.enqueue($0)
     }
     upstreams = UpstreamProxy(
       dispatcher: dispatcher, agentTLS: configuration.agents, workers: workers, loop: loop,
       logger: logger)
-    dashboard = DashboardRequests(configuration.dashboard, dispatcher: dispatcher, loop: loop) {
+    dashboard = DashboardRequestRunner(configuration.dashboard, dispatcher: dispatcher, loop: loop) {
       host.enqueue($0)
     }
     history = try configuration.history.map { history throws(Errno) in
@@ -114,34 +114,34 @@ public final class APIServer {
     settings.watermarks = Limits.writeBufferMarks
     if let pid = configuration.predecessor {
       let hosts = [address.host] + configuration.additionalHosts
-      try takeOver(try Predecessor(pid: pid), at: hosts, settings)
+      try takeOver(try PredecessorServer(pid: pid), at: hosts, settings)
       return
     }
     address = try dispatcher.listen(on: configuration.address, settings)
     for host in configuration.additionalHosts {
       _ = try dispatcher.listen(on: SocketAddress(host, port: address.port), settings)
     }
-    Privileges.release()
+    Privileges.dropCapabilities()
   }
 
   /// Obtains the predecessor's sockets now, so that a wrong PID causes an error at startup.
   private func takeOver(
-    _ predecessor: Predecessor, at hosts: [SocketHost], _ settings: ChannelSettings
+    _ predecessor: PredecessorServer, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
     var isInherited = false
-    var sockets: [WaitingSocket] = []
+    var sockets: [IdleListeningSocket] = []
     for host in hosts {
       let listenAddress = SocketAddress(host, port: address.port)
-      if let socket = try predecessor.socket(at: listenAddress) {
+      if let socket = try predecessor.listeningSocket(at: listenAddress) {
         isInherited = true
-        sockets.append(WaitingSocket(socket, host: host))
+        sockets.append(IdleListeningSocket(socket, host: host))
       } else {
-        sockets.append(WaitingSocket(try Socket.listen(on: listenAddress), host: host))
+        sockets.append(IdleListeningSocket(try Socket.listen(on: listenAddress), host: host))
       }
     }
     guard isInherited else { throw .addressUnavailable }
     onReady = { [weak self, logger] in
-      defer { Privileges.release() }
+      defer { Privileges.dropCapabilities() }
       do throws(Errno) {
         for waiting in sockets {
           guard let socket = waiting.socket.take() else { continue }
@@ -172,7 +172,7 @@ public final class APIServer {
     dispatcher?.stopAccepting()
     history?.prepareToStop()
     drain(by: Machine.now() + Limits.requestGracePeriod)
-    loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finish() }
+    loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finishShutdown() }
   }
 
   /// Waits briefly for clients that are about to send a request, and then drains.
@@ -191,15 +191,15 @@ public final class APIServer {
 
   // MARK: - Events
 
-  private func handleStep(in time: Duration) {
+  private func handleStepCompleted(in time: Duration) {
     metrics.stepSeconds.observe(time)
     if onReady != nil, isReady { onReady.take()?() }
   }
 
   private func receive(_ event: APICore.Event) {
     if case .closed(let id) = event { history?.clientDisconnected(id) }
-    if dashboard?.handle(event) == true { return }
-    if upstreams?.handle(event) != true, responses?.handle(event) != true { host.enqueue(event) }
+    if dashboard?.tryHandle(event) == true { return }
+    if upstreams?.tryHandle(event) != true, responses?.tryHandle(event) != true { host.enqueue(event) }
   }
 
   // MARK: - Effects
@@ -208,30 +208,30 @@ public final class APIServer {
     switch effect {
     case .store(let effect): storeCaller?.perform(effect)
     case .respond(let id, let response): responses?.respond(id, response)
-    case .head(let id, let status, let fields): responses?.head(id, status, fields)
-    case .body(let id, let bytes, let isLast): responses?.body(id, bytes, isLast: isLast)
+    case .head(let id, let status, let fields): responses?.sendHead(id, status, fields)
+    case .body(let id, let bytes, let isLast): responses?.sendBody(id, bytes, isLast: isLast)
     case .abort(let id): responses?.abort(id)
     case .callShell(let id, let query): handleQuery(query, of: id)
-    case .handOver(let id, let fields): dispatcher?.handOver(id, adding: fields)
+    case .handOver(let id, let fields): dispatcher?.markRelayed(id, adding: fields)
     case .audit(let events): auditLog?.append(events)
-    case .forward(let id, let request): upstreams?.open(id, request)
-    case .proxy(let id, let request): upstreams?.open(id, request)
-    case .delegate(let id, let call): upstreams?.open(id, call, through: frontProxy)
-    case .page(let id, let request): dashboard?.open(id, request)
+    case .forward(let id, let request): upstreams?.forwardRequest(id, request)
+    case .proxy(let id, let request): upstreams?.forwardRequest(id, request)
+    case .delegate(let id, let call): upstreams?.forwardRequest(id, call, through: frontProxy)
+    case .page(let id, let request): dashboard?.serveRequest(id, request)
     case .history(let id, let request):
-      if let history { return history.open(id, request) }
+      if let history { return history.serveRequest(id, request) }
       let reason = "it is disabled on this API server; see 'keelson help history'"
       dispatcher?.respond(id, HistoryRequest.unavailable(reason).response)
     case .decodeObjects(let page):
       loop.offload(to: workers) {
-        page.objects()
+        page.decodeObjects()
       } completion: { [host] objects in
         host.enqueue(.objectsDecoded(objects))
       }
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let note):
       logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
-    case .stopped: responses?.whenIdle { [weak self] in self?.finish() }
+    case .stopped: responses?.whenIdle { [weak self] in self?.finishShutdown() }
     }
   }
 
@@ -240,7 +240,7 @@ public final class APIServer {
     case .verify(let token): performTokenOperation(.verify(token), of: id)
     case .sign(let claims): performTokenOperation(.sign(claims), of: id)
     case .check(let token, let keys):
-      runOnWorker(for: id) { .verified(claims: WebKey.claims(of: token, signedByOneOf: keys)) }
+      runOnWorker(for: id) { .verified(claims: JSONWebKey.verifiedClaims(of: token, signedByOneOf: keys)) }
     case .read(let path):
       runOnWorker(for: id) {
         do throws(Errno) {
@@ -253,7 +253,7 @@ public final class APIServer {
     case .call(let calls):
       externalCaller.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
     case .callAgents(let calls):
-      AgentCalls.sendAll(calls, by: agents) { [host] in
+      NodeAgentRequestBatch.sendAll(calls, by: agents) { [host] in
         host.enqueue(.shellResponded(id, .called($0)))
       }
     case .callExtensions(let calls):
@@ -284,7 +284,7 @@ public final class APIServer {
 
   // MARK: - Shutdown
 
-  private func finish() {
+  private func finishShutdown() {
     issuerChecks?.cancel()
     guard let storeCaller else { return }
     host.close()

@@ -36,7 +36,7 @@ public struct APIServerConfiguration: Sendable {
   var coreWithKeys: APICore.Configuration {
     var core = core
     do throws(CryptoError) {
-      core.settings.tokenKeys = try tokens?.verifier.keySet()
+      core.settings.tokenKeys = try tokens?.verifier.jwkSet()
     } catch {
       preconditionFailure("a key on P-256 has a point: \(error)")
     }
@@ -45,7 +45,7 @@ public struct APIServerConfiguration: Sendable {
 
   /// Returns the serving TLS settings. If `clients` names a CA bundle, client certificates are
   /// requested but optional.
-  public static func settings(
+  public static func servingTLSSettings(
     _ credentials: TLSCredentials, clients: String?
   ) -> TLSSettings {
     var settings = TLSSettings.server(credentials, trustedFile: clients)
@@ -69,11 +69,11 @@ public struct TokenKeys: Sendable {
   func perform(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):
-      return .verified(claims: try? verifier.claims(of: token))
+      return .verified(claims: try? verifier.verifiedClaims(of: token))
     case .sign(let claims):
       guard let signer else { return .failed("this API server has no service account signing key") }
       do throws(CryptoError) {
-        return .signed(token: try signer.token(claims: claims))
+        return .signed(token: try signer.signToken(claims: claims))
       } catch {
         return .failed(error.description)
       }

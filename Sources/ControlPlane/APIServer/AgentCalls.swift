@@ -7,7 +7,7 @@ import Transport
 
 /// Sends requests to many node agents with limited concurrency and collects their complete
 /// responses. Use it only on the loop's thread.
-final class AgentCalls {
+final class NodeAgentRequestBatch {
   private let requests: [AgentRequest]
   private let client: HTTPClient
   private let completion: ([OutboundCall.Outcome]) -> Void
@@ -29,7 +29,7 @@ final class AgentCalls {
       return completion(
         requests.map { _ in .failed("this API server has no client certificate for node agents") })
     }
-    AgentCalls(requests, client: client, completion: completion).advance()
+    NodeAgentRequestBatch(requests, client: client, completion: completion).sendPendingRequests()
   }
 
   private init(
@@ -42,17 +42,17 @@ final class AgentCalls {
     outcomes = requests.map { _ in .failed("no request was sent to the node agent") }
   }
 
-  private func advance() {
+  private func sendPendingRequests() {
     while inFlightCount < Self.inFlightCountMax, nextIndex < requests.count,
       Machine.now() < deadline
     {
-      send(at: nextIndex)
+      sendRequest(at: nextIndex)
       nextIndex += 1
     }
     if inFlightCount == 0 { completion(outcomes) }
   }
 
-  private func send(at index: Int) {
+  private func sendRequest(at index: Int) {
     let agent = requests[index]
     guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else { return }
     let server = HTTPClient.Server(
@@ -66,7 +66,7 @@ final class AgentCalls {
         case .failure(let error): .failed(error.description)
         }
       inFlightCount -= 1
-      advance()
+      sendPendingRequests()
     }
   }
 }

@@ -8,7 +8,7 @@ import Objects
 import Transport
 
 /// Runs a `UsageCollector` over connections to the node agents. Use it only on the loop's thread.
-final class AgentUsage {
+final class NodeUsageFetcher {
   private let host: CoreHost<UsageCollector>
   /// Nil if this API server has no client certificate for node agents.
   private let settings: ChannelSettings?
@@ -31,10 +31,10 @@ final class AgentUsage {
     host = CoreHost(UsageCollector(), on: loop)
     host.setEffectHandler { [weak self] effect in
       switch effect {
-      case .fetch(let agent): self?.fetch(agent)
+      case .fetch(let agent): self?.fetchUsage(agent)
       case .respond(let id, let usage): respond(id, usage)
       case .disconnect(let node): self?.disconnect(node)
-      case .wake(let due): self?.host.wake(at: due)
+      case .wake(let due): self?.host.scheduleTick(at: due)
       }
     }
   }
@@ -48,13 +48,13 @@ final class AgentUsage {
     for node in connections.keys { disconnect(node) }
   }
 
-  private func fetch(_ agent: AgentRequest) {
+  private func fetchUsage(_ agent: AgentRequest) {
     let node = agent.node
     guard let settings else {
-      return fail(node, "this API server has no client certificate for node agents")
+      return reportFetchFailure(node, "this API server has no client certificate for node agents")
     }
     guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else {
-      return fail(node, "the node has no IP address")
+      return reportFetchFailure(node, "the node has no IP address")
     }
     if connections[node]?.agent != agent {
       disconnect(node)
@@ -65,28 +65,28 @@ final class AgentUsage {
     connections[node]?.client.enqueue(request, toAnyOf: [server], timeout: Self.timeout) {
       [weak self] outcome in
       switch outcome {
-      case .success(let response): self?.received(response, from: node)
+      case .success(let response): self?.handleResponse(response, from: node)
       case .failure(let error):
-        self?.fail(node, error.description, as: error == .timedOut ? .timedOut : .failed)
+        self?.reportFetchFailure(node, error.description, as: error == .timedOut ? .timedOut : .failed)
       }
     }
   }
 
-  private func received(_ response: HTTPResponse, from node: String) {
+  private func handleResponse(_ response: HTTPResponse, from node: String) {
     guard response.status == .ok else {
-      return fail(node, "the node agent responded with HTTP status \(response.status.rawValue)")
+      return reportFetchFailure(node, "the node agent responded with HTTP status \(response.status.rawValue)")
     }
     do throws(JSONError) {
       guard let usage = NodeUsage(try JSONValue(parsing: response.body)) else {
-        return fail(node, "the response does not contain resource usage")
+        return reportFetchFailure(node, "the response does not contain resource usage")
       }
       host.enqueue(.fetched(node: node, .measured(usage)))
     } catch {
-      fail(node, "the response is not valid JSON: \(error)")
+      reportFetchFailure(node, "the response is not valid JSON: \(error)")
     }
   }
 
-  private func fail(_ node: String, _ reason: String, as outcome: UsageCollector.Outcome = .failed)
+  private func reportFetchFailure(_ node: String, _ reason: String, as outcome: UsageCollector.Outcome = .failed)
   {
     logger.warn("failed to fetch node metrics", ["node": node, "reason": reason])
     host.enqueue(.fetched(node: node, outcome))

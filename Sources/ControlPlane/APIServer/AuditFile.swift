@@ -73,11 +73,11 @@ public struct AuditFile: Sendable {
 
   private func rotate() throws(Errno) {
     var time = Machine.wallTime()
-    while Files.exists("\(directory)/\(AuditRotation.backup(of: name, at: time))") {
+    while Files.exists("\(directory)/\(AuditRotation.backupName(of: name, at: time))") {
       time = WallTime(milliseconds: time.milliseconds + 1)
     }
-    try Files.rename(path, to: "\(directory)/\(AuditRotation.backup(of: name, at: time))")
-    for old in rotation.expired(of: name, among: try Files.list(directory), at: time) {
+    try Files.rename(path, to: "\(directory)/\(AuditRotation.backupName(of: name, at: time))")
+    for old in rotation.expiredBackups(of: name, among: try Files.list(directory), at: time) {
       try Files.removeTree("\(directory)/\(old)")
     }
   }

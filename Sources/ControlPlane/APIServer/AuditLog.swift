@@ -51,21 +51,21 @@ final class AuditLog {
       backlog.append(event)
       backlogBytes += event.byteCount
     }
-    write()
+    writeBacklog()
   }
 
-  private func write() {
+  private func writeBacklog() {
     guard !isWriting, !backlog.isEmpty else { return }
     let batch = backlog
     (backlog, backlogBytes, isWriting, hasOverflowed) = ([], 0, true, false)
     loop.offload(to: writer) { [file] () -> Errno? in
-      do throws(Errno) { try file.append(batch.map { $0.line() }) } catch { return error }
+      do throws(Errno) { try file.append(batch.map { $0.jsonLine() }) } catch { return error }
       return nil
     } completion: { [self] failure in
       isWriting = false
       if let failure { recordDropped(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
       if !isFailing { ProcessProblems.set([], of: "audit") }
-      write()
+      writeBacklog()
     }
   }
 
@@ -74,7 +74,7 @@ final class AuditLog {
     if !isFailing {
       logger.warn(
         "failed to write to the audit log; audit events are being dropped", ["reason": reason])
-      let problem = Problem(
+      let problem = OperationalProblem(
         .other, "audit events are being dropped: \(reason)",
         fix: "check the disk and the permissions of --audit-log-path")
       ProcessProblems.set([problem], of: "audit")

@@ -17,7 +17,7 @@ public protocol DashboardService: Sendable {
 ///     APICore --request below /page--> handle --> RequestDispatcher
 ///
 /// Call all methods on the loop's thread.
-final class DashboardRequests {
+final class DashboardRequestRunner {
   /// Unauthenticated clients can trigger a store lookup, so requests above this limit get a 429.
   private static let tasksMax = 1024
 
@@ -41,10 +41,10 @@ final class DashboardRequests {
   }
 
   /// Returns false if the event does not concern the dashboard.
-  func handle(_ event: APICore.Event) -> Bool {
+  func tryHandle(_ event: APICore.Event) -> Bool {
     if case .closed(let id) = event { return !waiting.isEmpty && waiting.remove(id) != nil }
     guard case .request(let id, let request) = event, request.hasPageKey else { return false }
-    run(for: id) { service async throws(APIStatus) -> APIRequest in
+    runTask(for: id) { service async throws(APIStatus) -> APIRequest in
       try await service.authenticate(request)
     } then: { [dispatcher, deliver] result in
       switch result {
@@ -58,8 +58,8 @@ final class DashboardRequests {
   }
 
   /// Serves a request that the core has handed over.
-  func open(_ id: RequestID, _ request: DashboardRequest) {
-    run(for: id) { service async throws(APIStatus) -> APIResponse in
+  func serveRequest(_ id: RequestID, _ request: DashboardRequest) {
+    runTask(for: id) { service async throws(APIStatus) -> APIResponse in
       await service.handle(request)
     } then: { [dispatcher] result in
       switch result {
@@ -72,7 +72,7 @@ final class DashboardRequests {
   /// Discards the results of the tasks that are still running.
   func close() { waiting = [] }
 
-  private func run<Value: Sendable>(
+  private func runTask<Value: Sendable>(
     for id: RequestID,
     _ work: @escaping @Sendable (any DashboardService) async throws(APIStatus) -> Value,
     then finish: @escaping (Result<Value, APIStatus>) -> Void

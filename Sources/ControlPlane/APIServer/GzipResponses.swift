@@ -11,7 +11,7 @@ import HTTP
 ///
 /// A list is paused while the workers or its client lag behind. Watches are never compressed. Use
 /// it only on the loop's thread.
-final class GzipResponses {
+final class GzipResponseCompressor {
   private let dispatcher: RequestDispatcher
   private let workers: WorkerPool
   private let loop: EventLoop
@@ -63,45 +63,45 @@ final class GzipResponses {
       return dispatcher.respond(id, response)
     }
     responses[id] = PendingResponse(response.status, response.fields)
-    body(id, response.body, isLast: true)
+    sendBody(id, response.body, isLast: true)
   }
 
-  func head(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) {
+  func sendHead(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) {
     guard dispatcher.wantsGzip(id), !dispatcher.isWatch(id) else {
-      return dispatcher.head(id, status, fields)
+      return dispatcher.sendHead(id, status, fields)
     }
     responses[id] = PendingResponse(status, fields)
   }
 
-  func body(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
-    guard let pending = responses[id] else { return dispatcher.body(id, bytes, isLast: isLast) }
+  func sendBody(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
+    guard let pending = responses[id] else { return dispatcher.sendBody(id, bytes, isLast: isLast) }
     pending.backlog = pending.backlog.isEmpty ? bytes : Bytes(joining: [pending.backlog, bytes])
     pending.isComplete = isLast
-    guard var head = pending.head else { return advance(id, pending) }
+    guard var head = pending.head else { return compressNextSlice(id, pending) }
     if pending.backlog.count > Limits.plainBytes {
       pending.head = nil
       head.fields.append("content-encoding", "gzip")
       head.fields.append("vary", "Accept-Encoding")
-      dispatcher.head(id, head.status, head.fields)
-      advance(id, pending)
+      dispatcher.sendHead(id, head.status, head.fields)
+      compressNextSlice(id, pending)
     } else if isLast {
       dispatcher.respond(id, APIResponse(head.status, head.fields, body: pending.backlog))
-      remove(id)
+      removeResponse(id)
     }
   }
 
   func abort(_ id: RequestID) {
     dispatcher.abort(id)
-    remove(id)
+    removeResponse(id)
   }
 
   // MARK: - From the dispatcher
 
   /// Returns true if the event was consumed and must not be passed to the core.
-  func handle(_ event: APICore.Event) -> Bool {
+  func tryHandle(_ event: APICore.Event) -> Bool {
     switch event {
     case .closed(let id):
-      remove(id)
+      removeResponse(id)
       return false
     case .congested(let id): return updateClientState(of: id, isBehind: true)
     case .writable(let id): return updateClientState(of: id, isBehind: false)
@@ -120,7 +120,7 @@ final class GzipResponses {
 
   // MARK: - Compressing
 
-  private func advance(_ id: RequestID, _ pending: PendingResponse) {
+  private func compressNextSlice(_ id: RequestID, _ pending: PendingResponse) {
     defer { applyBackpressure(id, pending) }
     guard let deflater = pending.deflater, pending.isComplete || !pending.backlog.isEmpty else {
       return
@@ -136,8 +136,8 @@ final class GzipResponses {
     } completion: { [self] compressed, deflater in
       guard responses[id] === pending else { return }
       pending.deflater = deflater
-      dispatcher.body(id, compressed, isLast: isLast)
-      if isLast { remove(id) } else { advance(id, pending) }
+      dispatcher.sendBody(id, compressed, isLast: isLast)
+      if isLast { removeResponse(id) } else { compressNextSlice(id, pending) }
     }
   }
 
@@ -153,7 +153,7 @@ final class GzipResponses {
     pending.isCorePaused = mustWait
   }
 
-  private func remove(_ id: RequestID) {
+  private func removeResponse(_ id: RequestID) {
     responses[id] = nil
     if responses.isEmpty { onIdle.take()?() }
   }

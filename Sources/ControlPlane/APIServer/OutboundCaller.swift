@@ -12,9 +12,9 @@ final class OutboundCaller {
   private let loop: EventLoop
   /// One client for each CA bundle, so that a connection verified against one bundle never serves a
   /// call that trusts another. The most recently used client is last.
-  private var clients: [Entry] = []
+  private var clients: [TrustedClients] = []
 
-  private struct Entry {
+  private struct TrustedClients {
     let caBundle: Bytes
     let client: HTTPClient
     let external: ExternalHTTPClient
@@ -50,12 +50,12 @@ final class OutboundCaller {
   }
 
   private func send(_ call: OutboundCall, completion: @escaping (OutboundCall.Outcome) -> Void) {
-    func fail(_ reason: String) { loop.submitLocally { completion(.failed(reason)) } }
+    func completeWithFailure(_ reason: String) { loop.submitLocally { completion(.failed(reason)) } }
     guard let port = UInt16(exactly: call.port) else {
-      return fail("dial tcp: address \(call.port): invalid port")
+      return completeWithFailure("dial tcp: address \(call.port): invalid port")
     }
     guard let entry = clients(trusting: call.caBundle) else {
-      return fail("unable to load root certificates: unable to parse bytes as PEM block")
+      return completeWithFailure("unable to load root certificates: unable to parse bytes as PEM block")
     }
     func finish(_ outcome: HTTPClient.Outcome) {
       switch outcome {
@@ -79,7 +79,7 @@ final class OutboundCaller {
   }
 
   /// Returns nil if the CA bundle does not contain PEM certificates.
-  private func clients(trusting caBundle: Bytes) -> Entry? {
+  private func clients(trusting caBundle: Bytes) -> TrustedClients? {
     if let index = clients.lastIndex(where: { $0.caBundle == caBundle }) {
       clients.append(clients.remove(at: index))
       return clients.last
@@ -91,7 +91,7 @@ final class OutboundCaller {
     (settings.connectTimeout, settings.handshakeTimeout) = (Self.timeoutMax, Self.timeoutMax)
     if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
     clients.append(
-      Entry(
+      TrustedClients(
         caBundle: caBundle, client: HTTPClient(loop: loop, settings: settings),
         external: ExternalHTTPClient(loop: loop, settings: settings)))
     return clients.last

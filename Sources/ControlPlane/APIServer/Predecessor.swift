@@ -2,7 +2,7 @@ import Linux
 
 /// An API server on this host that a new one is replacing. The new server accepts from the same
 /// sockets before the old one closes them, so no connection fails.
-final class Predecessor {
+final class PredecessorServer {
   private let pid: Int32
   private let process: ProcessDescriptor
 
@@ -13,7 +13,7 @@ final class Predecessor {
   }
 
   /// Returns nil if the process does not listen on `address`.
-  func socket(at address: SocketAddress) throws(Errno) -> Socket? {
+  func listeningSocket(at address: SocketAddress) throws(Errno) -> Socket? {
     try process.listeningSocket(at: address, of: pid)
   }
 
@@ -24,7 +24,7 @@ final class Predecessor {
 }
 
 /// A listening socket that is not accepting connections yet.
-final class WaitingSocket {
+final class IdleListeningSocket {
   var socket: Socket?
   let host: SocketHost
 

@@ -38,20 +38,20 @@ final class RequestDispatcher {
     /// Whether the core or the upstream server has been paused.
     var isCongested = false
     /// The client's progress at the last check.
-    var lastProgress: Progress?
+    var lastProgress: ResponseProgress?
     /// The client's WebSocket handshake for a watch, and the resulting connection.
     var handshake: WebSocketHandshake?
     var socket: WatchSocket?
     /// The header fields that the core adds to a response relayed from another server.
     var addedFields: HeaderFields?
 
-    var sample: RequestMetrics.Sample {
-      RequestMetrics.Sample(
+    var sample: RequestMetrics.RequestSample {
+      RequestMetrics.RequestSample(
         method: method, info: info, status: status, arrived: arrived, isStreaming: isStreaming)
     }
   }
 
-  private enum Progress: Equatable {
+  private enum ResponseProgress: Equatable {
     case stream(StreamProgress?)
     case socket(unsentCount: Int)
   }
@@ -105,7 +105,7 @@ final class RequestDispatcher {
   // MARK: - Responses
 
   /// Marks the request as relayed, so that the core is notified of its response's progress.
-  func handOver(_ id: RequestID, adding fields: HeaderFields) {
+  func markRelayed(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
     // The other server does the handshake.
     requests[id]?.handshake = nil
@@ -128,7 +128,7 @@ final class RequestDispatcher {
     server?.respond(response.status, fields, body: response.body, on: request.stream)
   }
 
-  func head(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) {
+  func sendHead(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) {
     guard let stream = requests[id]?.stream else { return }
     requests[id]?.status = status
     requests[id]?.isStreaming = true
@@ -150,12 +150,12 @@ final class RequestDispatcher {
     }
   }
 
-  private func progress(of request: Request) -> Progress {
+  private func progress(of request: Request) -> ResponseProgress {
     request.socket.map { .socket(unsentCount: $0.unsentCount) }
       ?? .stream(server?.progress(of: request.stream))
   }
 
-  func body(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
+  func sendBody(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
     guard let request = requests[id] else { return }
     if isLast {
       _ = removeRequest(id)
@@ -268,7 +268,7 @@ extension RequestDispatcher: PlainHTTPDelegate {
   }
 
   /// Returns every rejection as a Status object, because clients print its message.
-  func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
+  func rejectionResponse(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     let apiStatus =
       switch status {
       case .contentTooLarge:
@@ -283,7 +283,7 @@ extension RequestDispatcher: PlainHTTPDelegate {
       deliver(.rejected(parsed, apiStatus.response))
       metrics.recordArrival(parsed.method)
       metrics.recordFinished(
-        RequestMetrics.Sample(
+        RequestMetrics.RequestSample(
           method: parsed.method, info: parsed.info, status: status, arrived: Machine.now(),
           isStreaming: false))
     }

@@ -11,7 +11,7 @@ import Objects
 /// Use it only on the loop's thread. The registry can be rendered on any thread.
 final class RequestMetrics {
   private let registry: MetricsRegistry
-  private var series: [Key: Series] = [:]
+  private var series: [SeriesKey: Series] = [:]
   private var inFlight: [Gauge]
   private var inFlightCounts = [0, 0]
   private let longRunning: Gauge
@@ -19,7 +19,7 @@ final class RequestMetrics {
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
   /// The attributes of one request at the end of its response.
-  struct Sample {
+  struct RequestSample {
     let method: String
     let info: RequestInfo?
     let status: StatusCode
@@ -29,7 +29,7 @@ final class RequestMetrics {
 
   /// The label values of a series. Only names that the API defines are used, so that clients cannot
   /// exhaust memory with arbitrary names.
-  private struct Key: Hashable {
+  private struct SeriesKey: Hashable {
     let verb: RequestInfo.Verb?
     /// Nil for a non-resource path, and for a resource that is not served.
     let resource: ResourceName?
@@ -66,8 +66,8 @@ final class RequestMetrics {
     var duration: Histogram?
     var indicator: Histogram?
 
-    init(_ key: Key, _ request: RequestInfo.ResourceRequest?) {
-      verb = key.verb.map(RequestMetrics.text) ?? "OTHER"
+    init(_ key: SeriesKey, _ request: RequestInfo.ResourceRequest?) {
+      verb = key.verb.map(RequestMetrics.verbLabel) ?? "OTHER"
       let isKnown = key.resource != nil
       group = isKnown ? request?.group ?? "" : ""
       version = isKnown ? request?.version ?? "" : ""
@@ -105,14 +105,14 @@ final class RequestMetrics {
   func recordArrival(_ method: String) { adjustInFlight(method, 1) }
 
   /// Counts the request as long-running from now on.
-  func recordStreaming(_ sample: Sample) {
+  func recordStreaming(_ sample: RequestSample) {
     adjustInFlight(sample.method, -1)
     longRunningCount += 1
     longRunning.set(longRunningCount)
   }
 
   /// Records a request whose response is complete or whose client has disconnected.
-  func recordFinished(_ sample: Sample) {
+  func recordFinished(_ sample: RequestSample) {
     if sample.isStreaming {
       longRunningCount -= 1
       longRunning.set(longRunningCount)
@@ -120,12 +120,12 @@ final class RequestMetrics {
       adjustInFlight(sample.method, -1)
     }
     let series = series(sample)
-    counter(series, sample.status.rawValue).increment()
+    requestCounter(series, sample.status.rawValue).increment()
     // The duration of a stream depends on the client, so it is not recorded.
     guard !sample.isStreaming else { return }
     let elapsed = Machine.now() - sample.arrived
-    duration(series).observe(elapsed)
-    indicator(series).observe(elapsed)
+    durationHistogram(series).observe(elapsed)
+    sliHistogram(series).observe(elapsed)
   }
 
   private func adjustInFlight(_ method: String, _ change: Int) {
@@ -134,11 +134,11 @@ final class RequestMetrics {
     inFlight[kind].set(inFlightCounts[kind])
   }
 
-  private func series(_ sample: Sample) -> Series {
+  private func series(_ sample: RequestSample) -> Series {
     let request = sample.info?.resource
     let resource = request.flatMap(name)
     let subresource = resource == nil ? "" : request?.subresource ?? ""
-    let key = Key(
+    let key = SeriesKey(
       verb: sample.info?.verb, resource: resource,
       subresource: subresource.isEmpty || Self.subresources.contains(subresource)
         ? subresource : "",
@@ -155,7 +155,7 @@ final class RequestMetrics {
     return .custom(group: request.group, version: request.version, plural: request.plural)
   }
 
-  private func counter(_ series: Series, _ code: UInt16) -> Counter {
+  private func requestCounter(_ series: Series, _ code: UInt16) -> Counter {
     for known in series.counters where known.code == code { return known.counter }
     let counter = registry.counter(
       "apiserver_request_total",
@@ -169,7 +169,7 @@ final class RequestMetrics {
     return counter
   }
 
-  private func duration(_ series: Series) -> Histogram {
+  private func durationHistogram(_ series: Series) -> Histogram {
     if let known = series.duration { return known }
     let histogram = registry.histogram(
       "apiserver_request_duration_seconds",
@@ -184,7 +184,7 @@ final class RequestMetrics {
   }
 
   /// Returns the service level indicator, from which kube-prometheus computes the availability.
-  private func indicator(_ series: Series) -> Histogram {
+  private func sliHistogram(_ series: Series) -> Histogram {
     if let known = series.indicator { return known }
     let histogram = registry.histogram(
       "apiserver_request_sli_duration_seconds",
@@ -197,7 +197,7 @@ final class RequestMetrics {
     return histogram
   }
 
-  private static func text(_ verb: RequestInfo.Verb) -> String {
+  private static func verbLabel(_ verb: RequestInfo.Verb) -> String {
     switch verb {
     case .get: "GET"
     case .list: "LIST"

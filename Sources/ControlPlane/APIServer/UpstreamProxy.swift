@@ -48,21 +48,21 @@ final class UpstreamProxy {
   }
 
   /// Forwards a client's request to a node agent, and relays the response or the failure.
-  func open(_ id: RequestID, _ request: AgentRequest) {
+  func forwardRequest(_ id: RequestID, _ request: AgentRequest) {
     guard let agentTLS else {
-      return reject(
+      return respondWithInternalError(
         id,
         "this API server has no client certificate for node agents; "
           + "start it with --kubelet-client-certificate")
     }
-    guard let address = Self.address(request.address, request.port) else {
-      return reject(id, "node \"\(request.node)\" has no usable address for its node agent")
+    guard let address = Self.endpoint(request.address, request.port) else {
+      return respondWithInternalError(id, "node \"\(request.node)\" has no usable address for its node agent")
     }
     let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: agentTLS, workers: workers))
     let stream = client.stream(
       .init(Bytes(request.method), request.target, fields: request.fields),
       to: .init(address, named: request.node), headTimeout: Timeouts.agentHead
-    ) { [weak self] in self?.received($0, for: id) }
+    ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
       stream: stream, relayedResponse: AgentResponse(to: request),
       wantsUpgrade: !request.fields.isEmpty,
@@ -70,22 +70,22 @@ final class UpstreamProxy {
   }
 
   /// Forwards a client's request to a pod, and relays the response or the failure.
-  func open(_ id: RequestID, _ request: ProxyRequest) {
+  func forwardRequest(_ id: RequestID, _ request: ProxyRequest) {
     let pod = request.destination
-    guard let address = Self.address(pod.address, pod.port) else {
+    guard let address = Self.endpoint(pod.address, pod.port) else {
       preconditionFailure("the core has read the address and the port")
     }
     let tls: TLSContext?
     do {
       tls = pod.usesTLS ? try tlsForPods() : nil
     } catch {
-      return reject(id, error.description)
+      return respondWithInternalError(id, error.description)
     }
     let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls, workers: workers))
     let stream = client.stream(
       .init(Bytes(request.method), request.target, fields: request.fields, body: request.body),
       to: .init(address, named: pod.address), headTimeout: Timeouts.podHead
-    ) { [weak self] in self?.received($0, for: id) }
+    ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
       stream: stream, relayedResponse: ProxiedResponse(to: request),
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
@@ -93,14 +93,14 @@ final class UpstreamProxy {
 
   /// Forwards a client's request to an extension API server, and relays the response or the
   /// failure.
-  func open(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
+  func forwardRequest(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
     do throws(FrontProxy.SetupError) {
       streams[id] = ProxiedRequest(
-        stream: try proxy.stream(extensionCall) { [weak self] in self?.received($0, for: id) },
+        stream: try proxy.stream(extensionCall) { [weak self] in self?.handleStreamEvent($0, for: id) },
         relayedResponse: ExtensionResponse(),
         wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
-      dispatcher.respond(id, ExtensionResponse().failure(error.text))
+      dispatcher.respond(id, ExtensionResponse().failureResponse(error.text))
     }
   }
 
@@ -117,17 +117,17 @@ final class UpstreamProxy {
     return context
   }
 
-  private static func address(_ host: String, _ port: Int) -> Endpoint? {
+  private static func endpoint(_ host: String, _ port: Int) -> Endpoint? {
     guard let host = SocketHost(host), let port = UInt16(exactly: port) else { return nil }
     return Endpoint(host: host.description, port: port)
   }
 
-  private func reject(_ id: RequestID, _ reason: String) {
+  private func respondWithInternalError(_ id: RequestID, _ reason: String) {
     dispatcher.respond(id, APIStatus.internalError(reason).response)
   }
 
   /// Returns true if the event concerned a proxied request.
-  func handle(_ event: APICore.Event) -> Bool {
+  func tryHandle(_ event: APICore.Event) -> Bool {
     switch event {
     case .closed(let id):
       guard let proxied = streams.removeValue(forKey: id) else { return false }
@@ -135,11 +135,11 @@ final class UpstreamProxy {
       return true
     case .congested(let id):
       guard let proxied = streams[id] else { return false }
-      proxied.stream.pause()
+      proxied.stream.pauseReading()
       return true
     case .writable(let id):
       guard let proxied = streams[id] else { return false }
-      proxied.stream.resume()
+      proxied.stream.resumeReading()
       return true
     case .start, .request, .store, .shellResponded, .relayed, .rejected, .objectsDecoded, .tick,
       .stop:
@@ -153,7 +153,7 @@ final class UpstreamProxy {
       guard let proxied = streams.removeValue(forKey: id) else { continue }
       proxied.stream.cancel()
       if proxied.hasHead {
-        dispatcher.body(id, Bytes(), isLast: true)
+        dispatcher.sendBody(id, Bytes(), isLast: true)
       } else {
         dispatcher.respond(
           id, APIStatus(503, "ServiceUnavailable", "the API server is shutting down").response)
@@ -163,27 +163,27 @@ final class UpstreamProxy {
 
   // MARK: - Responses
 
-  private func received(_ event: HTTPStreamEvent, for id: RequestID) {
+  private func handleStreamEvent(_ event: HTTPStreamEvent, for id: RequestID) {
     switch event {
     case .head(.switchingProtocols, let fields):
       guard let proxied = streams.removeValue(forKey: id) else { return }
       guard proxied.wantsUpgrade else {
         proxied.stream.cancel()
-        return failed("the server switched protocols without an upgrade request", proxied, id)
+        return handleUpstreamFailure("the server switched protocols without an upgrade request", proxied, id)
       }
       guard let relay = dispatcher.switchProtocols(id, fields) else {
         return proxied.stream.cancel()
       }
       proxied.stream.handOver(to: relay)
     case .head(let status, let fields):
-      send(streams[id]?.relayedResponse.head(status, fields), to: id)
-    case .body(let bytes): send(streams[id]?.relayedResponse.body(bytes), to: id)
+      send(streams[id]?.relayedResponse.receiveHead(status, fields), to: id)
+    case .body(let bytes): send(streams[id]?.relayedResponse.receiveBody(bytes), to: id)
     case .end:
       var proxied = streams.removeValue(forKey: id)
-      send(proxied?.relayedResponse.end(), to: id)
+      send(proxied?.relayedResponse.receiveEnd(), to: id)
     case .failed(let error):
       guard let proxied = streams.removeValue(forKey: id) else { return }
-      failed(Self.errorMessage(error), proxied, id)
+      handleUpstreamFailure(Self.errorMessage(error), proxied, id)
     }
   }
 
@@ -193,13 +193,13 @@ final class UpstreamProxy {
       case .complete(let response): dispatcher.respond(id, response)
       case .head(let status, let fields):
         streams[id]?.hasHead = true
-        dispatcher.head(id, status, fields)
-      case .body(let bytes, let isLast): dispatcher.body(id, bytes, isLast: isLast)
+        dispatcher.sendHead(id, status, fields)
+      case .body(let bytes, let isLast): dispatcher.sendBody(id, bytes, isLast: isLast)
       }
     }
   }
 
-  private func failed(_ reason: String, _ proxied: ProxiedRequest, _ id: RequestID) {
+  private func handleUpstreamFailure(_ reason: String, _ proxied: ProxiedRequest, _ id: RequestID) {
     if let agent = proxied.agent {
       // The query may contain a command with a password.
       let path = String(agent.target.prefix { $0 != "?" })
@@ -209,7 +209,7 @@ final class UpstreamProxy {
     if proxied.hasHead {
       dispatcher.abort(id)
     } else {
-      dispatcher.respond(id, proxied.relayedResponse.failure(reason))
+      dispatcher.respond(id, proxied.relayedResponse.failureResponse(reason))
     }
   }
 

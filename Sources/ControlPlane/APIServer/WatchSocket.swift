@@ -19,7 +19,7 @@ final class WatchSocket: ChannelDelegate {
   var unsentCount: Int { channel?.unsentCount ?? 0 }
 
   func send(_ part: Bytes, isLast: Bool) {
-    for message in events.messages(part) { channel?.send(message.encoded) }
+    for message in events.appendAndTakeMessages(part) { channel?.send(message.encoded) }
     if isLast { close(because: nil) }
   }
 
@@ -36,7 +36,7 @@ final class WatchSocket: ChannelDelegate {
   func received(_ bytes: Bytes, on channel: Channel) {
     var input = bytes
     do throws(WebSocketError) {
-      while self.channel != nil, let message = try reader.next(from: &input) {
+      while self.channel != nil, let message = try reader.nextMessage(from: &input) {
         if message.kind == .close { close(because: nil) }
         // A client that sends pings and does not read must not fill the server's memory.
         if message.kind == .ping, !isCongested {

@@ -3,7 +3,7 @@ import Base
 /// A request that the core sends to the shell for its own purposes, not on behalf of a client.
 enum InternalRequest: Sendable {
   case issuerKeys
-  case extensionCheck(ExtensionCheck)
+  case extensionCheck(ExtensionDiscoveryCheck)
 }
 
 extension APICore {
@@ -40,7 +40,7 @@ extension APICore {
           let text = "failed to fetch the OIDC issuer's signing keys"
           emit(.log(LogMessage(isWarning: true, text: text, fields: [["reason", failure]])))
         }
-        for id in waiting { advance(id) }
+        for id in waiting { advanceRequest(id) }
       case nil: break
       }
     }

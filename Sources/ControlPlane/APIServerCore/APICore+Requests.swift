@@ -20,7 +20,7 @@ extension APICore {
       return respond(
         id, APIStatus.badRequest("a header has \(String.combiningMarksMessage)").response)
     }
-    advance(Exchange(id: id, request: request, info: info, arrived: now))
+    advanceRequest(RequestState(id: id, request: request, info: info, arrived: now))
   }
 
   mutating func removeRequest(_ id: RequestID) {
@@ -32,11 +32,11 @@ extension APICore {
   mutating func respond(_ id: RequestID, _ response: APIResponse) {
     let warnings = exchanges[id]?.warnings ?? []
     removeRequest(id)
-    finish(id, response, warnings)
+    sendFinalResponse(id, response, warnings)
   }
 
   /// Sends the response for a request that has already been removed from all tables.
-  private mutating func finish(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
+  private mutating func sendFinalResponse(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
     guard !warnings.isEmpty else { return emit(.respond(id, response)) }
     var response = response
     response.fields.append(warnings: warnings)
@@ -44,68 +44,68 @@ extension APICore {
   }
 
   /// Runs the handlers for the request and performs the action that they return.
-  mutating func advance(_ id: RequestID) {
+  mutating func advanceRequest(_ id: RequestID) {
     // Removing the exchange avoids a copy, which would cost as much as many handlers do.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
-    advance(exchange)
+    advanceRequest(exchange)
   }
 
   /// The caller must have removed the exchange from `exchanges`.
-  private mutating func advance(_ removed: consuming Exchange) {
+  private mutating func advanceRequest(_ removed: consuming RequestState) {
     var exchange = removed
     let id = exchange.id
     crashContext.set(exchange.request.method, exchange.info.target.path)
     let verdict: HandlerAction
     do throws(APIStatus) {
-      guard let decided = try decide(&exchange) else {
+      guard let decided = try nextAction(&exchange) else {
         exchanges[id] = exchange
         return
       }
       verdict = decided
     } catch {
       // A request rejected by a stale cache may be valid against the store.
-      if exchange.isFresh || RequestHandling.isFinal(error) {
-        return finish(id, error.response, exchange.warnings)
+      if exchange.isFresh || RequestRouter.isIndependentOfView(error) {
+        return sendFinalResponse(id, error.response, exchange.warnings)
       }
       verdict = .refresh
     }
     if case .respond(let response) = verdict {
-      charge(response, of: exchange)
-      return finish(id, response, exchange.warnings)
+      chargeResponseCost(response, of: exchange)
+      return sendFinalResponse(id, response, exchange.warnings)
     }
     exchanges[id] = exchange
     perform(verdict, id)
   }
 
   /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
-  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction? {
+  private mutating func nextAction(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
     let serving = ServerContext(
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
       labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
-    defer { audit?.update(exchange, access) }
+    defer { audit?.recordAuthorization(exchange, access) }
     if exchange.user == nil {
-      if let verdict = try RequestAuthentication.verdict(&exchange, serving) { return verdict }
+      if let verdict = try RequestAuthentication.authenticate(&exchange, serving) { return verdict }
     }
-    guard acquireSeatAndSlice(&exchange) else { return nil }
+    guard acquireSeatAndTimeSlice(&exchange) else { return nil }
     var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
-    return try RequestHandling.verdict(&exchange, serving, &context)
+    return try RequestRouter.routeRequest(&exchange, serving, &context)
   }
 
   private mutating func perform(_ verdict: HandlerAction, _ id: RequestID) {
-    if verdict.releasesSeat { flows.release(id) }
+    if verdict.releasesSeat { flows.releaseSeat(id) }
     switch verdict {
     case .respond(let response): respond(id, response)
     case .refresh:
       awaitingFreshness.append(id)
       requestStoreRevision()
-    case .wait(let revision): wait(id, for: revision)
+    case .wait(let revision): waitForRevision(id, for: revision)
     case .waitUntil(let revision, let until):
       waiting[id] = revision
       waitDeadlines[id] = until
-    case .commit(let commit): if acquireWriteSlot(id, commit) { send(commit, id) }
-    case .read(let request): call(.range(request), for: .read(id))
+    case .commit(let commit): if acquireWriteSlot(id, commit) { sendCommit(commit, id) }
+    case .read(let request): callStore(.range(request), for: .read(id))
     case .callShell(let shellRequest):
       exchanges[id]?.pendingShellRequest = shellRequest
       exchanges[id]?.lastResult = nil
@@ -117,32 +117,32 @@ extension APICore {
     case .watch(var plan):
       plan.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
-      emit(hub.open(id, plan, in: cache, now: now))
+      emit(hub.openWatch(id, plan, in: cache, now: now))
       // A server that is shutting down has already stopped its other watches.
-      if isStopping { emit(hub.stop()) }
+      if isStopping { emit(hub.endAllWatches()) }
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
-      lists.open(id, stream, flows.claim(of: id))
+      lists.open(id, stream, flows.chargeTarget(of: id))
       sendSlice(of: id)
     case .forward(let request):
-      handOver(id)
+      handOverToShell(id)
       emit(.forward(id, request))
     case .proxy(let request):
-      handOver(id)
+      handOverToShell(id)
       emit(.proxy(id, request))
-    case .delegate(let call): delegate(id, call)
+    case .delegate(let call): proxyToExtension(id, call)
     case .page(let request):
-      handOver(id, adding: HeaderFields())
+      handOverToShell(id, adding: HeaderFields())
       emit(.page(id, request))
     case .history(let request):
-      handOver(id, adding: ["cache-control": "no-store"])
+      handOverToShell(id, adding: ["cache-control": "no-store"])
       emit(.history(id, request))
     }
   }
 
-  private mutating func wait(_ id: RequestID, for revision: Int64) {
-    guard revision > cache.revision else { return advance(id) }
+  private mutating func waitForRevision(_ id: RequestID, for revision: Int64) {
+    guard revision > cache.revision else { return advanceRequest(id) }
     waiting[id] = revision
     cache.requestRevision(revision)
   }
@@ -156,10 +156,10 @@ extension APICore {
       tokens.put(token, claims: claims, now: now.instant)
     }
     if case .check(let token, let keys) = pending, case .verified(let claims?) = result {
-      issuerKeys?.put(token, claims: claims, signedByOneOf: keys)
+      issuerKeys?.addWaitingRequest(token, claims: claims, signedByOneOf: keys)
     }
     exchanges[id]?.lastResult = .shell(result)
-    advance(id)
+    advanceRequest(id)
   }
 
   // MARK: - Freshness
@@ -172,7 +172,7 @@ extension APICore {
   private mutating func requestStoreRevision() {
     guard !isFreshnessReadInFlight, !awaitingFreshness.isEmpty else { return }
     isFreshnessReadInFlight = true
-    call(.range(Self.probe), for: .freshness(awaitingFreshness))
+    callStore(.range(Self.probe), for: .freshness(awaitingFreshness))
     awaitingFreshness.removeAll()
   }
 
@@ -182,10 +182,10 @@ extension APICore {
     case .range(let response):
       for id in ids { setStoreRevision(response.header?.revision ?? 0, id) }
     case .rejected(let status):
-      for id in ids where isOpen(id) { respond(id, Self.status(of: status).response) }
+      for id in ids where isAwaitingResponse(id) { respond(id, Self.apiStatus(of: status).response) }
     case .unknown:
       // Retrying a read is safe. The request's own timeout limits the retries.
-      awaitingFreshness += ids.filter(isOpen)
+      awaitingFreshness += ids.filter(isAwaitingResponse)
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
     }
@@ -197,7 +197,7 @@ extension APICore {
     exchange.storeRevision = revision
     if revision <= cache.revision {
       exchange.isFresh = true
-      return advance(exchange)
+      return advanceRequest(exchange)
     }
     if exchange.waitsBriefly {
       exchange.waitsBriefly = false
@@ -207,27 +207,27 @@ extension APICore {
     } else {
       exchange.isFresh = true
       exchanges[id] = exchange
-      wait(id, for: revision)
+      waitForRevision(id, for: revision)
     }
   }
 
   /// Resumes the requests that waited only for this step's changes and are still waiting.
-  mutating func resumeBriefWaiters() {
+  mutating func resumeSameStepWaiters() {
     guard !briefWaiters.isEmpty else { return }
     let ids = briefWaiters
     briefWaiters = []
-    for id in ids where waiting.removeValue(forKey: id) != nil { advance(id) }
+    for id in ids where waiting.removeValue(forKey: id) != nil { advanceRequest(id) }
   }
 
   mutating func handleReadResult(_ id: RequestID, _ result: StoreResult) {
     switch result {
     case .range(let response):
       exchanges[id]?.lastResult = .range(response)
-      advance(id)
+      advanceRequest(id)
     case .rejected(.compacted):
       exchanges[id]?.lastResult = .compacted
-      advance(id)
-    case .rejected(let status): handleReadFailure(id, status.text, Self.status(of: status))
+      advanceRequest(id)
+    case .rejected(let status): handleReadFailure(id, status.text, Self.apiStatus(of: status))
     case .unknown:
       let text = "the store did not respond"
       handleReadFailure(id, text, APIStatus.timeout(text))
@@ -240,7 +240,7 @@ extension APICore {
     guard let exchange = exchanges[id] else { return }
     guard exchange.probesStore else { return respond(id, status.response) }
     exchanges[id]?.lastResult = .storeFailed(reason)
-    advance(id)
+    advanceRequest(id)
   }
 
   // MARK: - Commits
@@ -261,32 +261,32 @@ extension APICore {
   /// Resumes the next request of each queue whose first one has finished.
   mutating func resumeQueuedWriters() {
     guard !writeQueues.isEmpty else { return }
-    for key in writeQueues.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
-      while let first = writeQueues[key]?.first, !isOpen(first) {
+    for key in writeQueues.filter({ $0.value.first.map(isAwaitingResponse) != true }).keys.sorted() {
+      while let first = writeQueues[key]?.first, !isAwaitingResponse(first) {
         _ = writeQueues[key]?.popFirst()
-        if let next = writeQueues[key]?.first { advance(next) }
+        if let next = writeQueues[key]?.first { advanceRequest(next) }
       }
       if writeQueues[key]?.isEmpty == true { writeQueues[key] = nil }
     }
   }
 
-  private mutating func send(_ commit: PendingCommit, _ id: RequestID) {
+  private mutating func sendCommit(_ commit: PendingCommit, _ id: RequestID) {
     let needsLease = commit.transaction.writes.contains { write in
       if case .putEvent = write { true } else { false }
     }
     var lease: Int64 = 0
     if needsLease {
-      guard let held = eventLease.use(now: now.instant) else {
+      guard let held = eventLease.takeLeaseID(now: now.instant) else {
         awaitingEventLease.append((id, commit))
         return
       }
       lease = held
     }
-    var request = commit.transaction.request(eventLease: lease)
+    var request = commit.transaction.txnRequest(eventLease: lease)
     request.apiUser = Bytes(exchanges[id]?.user?.name ?? "")
     request.client = exchanges[id]?.clientName ?? Bytes()
-    let ticket = pipeline.rebase(&request, of: commit.transaction, in: cache.view)
-    call(.txn(request), for: .commit(id, commit, ticket))
+    let ticket = pipeline.rebaseSharedUpdates(&request, of: commit.transaction, in: cache.view)
+    callStore(.txn(request), for: .commit(id, commit, ticket))
   }
 
   mutating func handleCommitResult(_ id: RequestID, _ commit: PendingCommit, _ result: StoreResult)
@@ -306,16 +306,16 @@ extension APICore {
           return respond(
             id, APIStatus.timeout("too many concurrent updates to the object").response)
         }
-        return wait(id, for: revision)
+        return waitForRevision(id, for: revision)
       }
       switch commit.then {
       case .respond(let make): respond(id, make(revision))
       case .rerunHandler:
         exchanges[id]?.lastResult = .committed(revision)
         exchanges[id]?.conflictCount = 0
-        wait(id, for: revision)
+        waitForRevision(id, for: revision)
       }
-    case .rejected(let status): respond(id, Self.status(of: status).response)
+    case .rejected(let status): respond(id, Self.apiStatus(of: status).response)
     case .unknown:
       respond(
         id,
@@ -327,25 +327,25 @@ extension APICore {
   }
 
   mutating func renewEventLease() {
-    guard !awaitingEventLease.isEmpty, let due = eventLease.grantRequest(now: now.instant) else {
+    guard !awaitingEventLease.isEmpty, let due = eventLease.nextGrantCall(now: now.instant) else {
       return
     }
-    call(due, for: .eventLease)
+    callStore(due, for: .eventLease)
   }
 
   mutating func handleEventLeaseResult(_ result: StoreResult) {
     if case .leaseGrant(let granted) = result {
-      eventLease.granted(granted.id, now: now.instant)
+      eventLease.recordGrant(granted.id, now: now.instant)
     } else {
-      eventLease.grantFailed(now: now.instant, random: &random)
+      eventLease.recordGrantFailure(now: now.instant, random: &random)
     }
     let commits = awaitingEventLease
     awaitingEventLease = []
-    for (id, commit) in commits where exchanges[id] != nil { send(commit, id) }
+    for (id, commit) in commits where exchanges[id] != nil { sendCommit(commit, id) }
   }
 
   /// Converts a definite rejection by the store to a status for the client.
-  private static func status(of status: EtcdStatus) -> APIStatus {
+  private static func apiStatus(of status: EtcdStatus) -> APIStatus {
     if status.isRequestTooLarge {
       return APIStatus(
         413, "RequestEntityTooLarge", "Request entity too large for the store: \(status.text)")

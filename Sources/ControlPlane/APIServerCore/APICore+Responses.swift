@@ -9,11 +9,11 @@ extension APICore {
   mutating func finalizeResponse(_ effect: consuming Effect) -> Effect {
     switch consume effect {
     case .respond(let id, var response):
-      add(flows.finish(id), of: id, to: &response.fields)
+      addResponseFields(flows.finish(id), of: id, to: &response.fields)
       audit?.recordResponse(id, response, at: now.wall)
       return .respond(id, response)
     case .head(let id, let status, var fields):
-      add(flows.fields(of: id), of: id, to: &fields)
+      addResponseFields(flows.responseHeaders(of: id), of: id, to: &fields)
       audit?.recordResponseStart(id, APIResponse(status, fields), at: now.wall)
       return .head(id, status, fields)
     case .body(let id, let bytes, let isLast):
@@ -37,17 +37,17 @@ extension APICore {
   /// A browser may receive that response on the dashboard's origin, anonymously or with a dashboard
   /// session. Such a response is sandboxed in its own origin, so that its scripts cannot read the
   /// session key.
-  mutating func handOver(_ id: RequestID) {
+  mutating func handOverToShell(_ id: RequestID) {
     let sandbox: HeaderFields = ["content-security-policy": "sandbox allow-scripts allow-forms"]
     let isConfined = exchanges[id].map { $0.requester == .anonymous || $0.request.hasPageKey }
-    handOver(id, adding: isConfined == true ? sandbox : HeaderFields())
+    handOverToShell(id, adding: isConfined == true ? sandbox : HeaderFields())
   }
 
   /// Hands the request over to the shell, which adds `fields` to the response.
-  mutating func handOver(_ id: RequestID, adding fields: HeaderFields) {
+  mutating func handOverToShell(_ id: RequestID, adding fields: HeaderFields) {
     removeRequest(id)
     var fields = fields
-    add(flows.finish(id), of: id, to: &fields)
+    addResponseFields(flows.finish(id), of: id, to: &fields)
     emit(.handOver(id, fields))
   }
 
@@ -65,7 +65,7 @@ extension APICore {
     audit?.recordResponse(id, response, at: now.wall)
   }
 
-  private func add(_ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields) {
+  private func addResponseFields(_ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields) {
     if let auditID = audit?.auditID(of: id) { fields.append("audit-id", Bytes(auditID)) }
     for field in flow ?? HeaderFields() { fields.append(field) }
   }

@@ -95,10 +95,10 @@ public struct APICore: Core, Sendable {
   }
 
   /// The purpose of a pending store call.
-  enum CallPurpose: Sendable {
+  enum StoreCallPurpose: Sendable {
     case list
     case freshness([RequestID])
-    case commit(RequestID, PendingCommit, WritePipeline.Ticket)
+    case commit(RequestID, PendingCommit, WritePipeline.TransactionTicket)
     case read(RequestID)
     case eventLease
   }
@@ -112,19 +112,19 @@ public struct APICore: Core, Sendable {
   public let crashContext = CrashContext()
   let configuration: Configuration
   var cache: WatchCache
-  var access = AccessRules()
+  var access = RBACIndex()
   var tokens = TokenCache()
-  var issuerKeys: IssuerKeys?
+  var issuerKeys: OIDCKeyCache?
 
   /// The problems with the OIDC issuer, or nil if none is configured.
-  public var issuerProblems: [Problem]? { issuerKeys?.problems }
+  public var issuerProblems: [OperationalProblem]? { issuerKeys?.problems }
 
   var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl
   /// The requests that flow control rejected in this step and that still need a response.
   var rejectedByFlowControl = Deque<RequestID>()
-  var sharing = TimeSharing()
+  var sharing = FairWorkScheduler()
   /// The request that has just been given a time slice.
   var sliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]
@@ -133,7 +133,7 @@ public struct APICore: Core, Sendable {
   /// The large lists that are being streamed.
   var lists = ListStreams()
   private var stalled = StalledResponses()
-  var exchanges: [RequestID: Exchange] = [:]
+  var exchanges: [RequestID: RequestState] = [:]
   /// Requests that wait until the view has reached a revision.
   var waiting: [RequestID: Int64] = [:]
   /// The deadlines of the requests in `waiting` that wait only for a limited time.
@@ -158,9 +158,9 @@ public struct APICore: Core, Sendable {
   /// it has its response.
   var writeQueues: [Bytes: Deque<RequestID>] = [:]
   var pipeline = WritePipeline()
-  var purposes: [StoreCallID: CallPurpose] = [:]
+  var purposes: [StoreCallID: StoreCallPurpose] = [:]
   var random: PRNG
-  var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+  var now = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var isStopping = false
   private var nextNumber: UInt64 = 0
   private var outgoing: [Effect] = []
@@ -169,7 +169,7 @@ public struct APICore: Core, Sendable {
     self.configuration = configuration
     cache = WatchCache(limits: configuration.cacheLimits, crashContext: crashContext)
     random = PRNG(seed: configuration.entropy)
-    issuerKeys = configuration.settings.oidc.map(IssuerKeys.init)
+    issuerKeys = configuration.settings.oidc.map(OIDCKeyCache.init)
     audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
     // A request that gets its seat late still has most of its time left.
     flows = FlowControl(seats: configuration.seats, waitMax: configuration.requestTimeout / 4)
@@ -189,7 +189,7 @@ public struct APICore: Core, Sendable {
   /// Whether the view is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     now = moment
     tokens.removeExpired(now.instant)
     if events.contains(where: \.startsIteration) {
@@ -201,8 +201,8 @@ public struct APICore: Core, Sendable {
       handle(event)
       crashContext.clear()
     }
-    resumeBriefWaiters()
-    sweep()
+    resumeSameStepWaiters()
+    processDeadlines()
     effects += outgoing
     outgoing.removeAll(keepingCapacity: true)
   }
@@ -210,20 +210,20 @@ public struct APICore: Core, Sendable {
   private mutating func handle(_ event: Event) {
     switch event {
     case .start: perform(cache.beginListing())
-    case .request(let id, let request): receive(id, request)
+    case .request(let id, let request): receiveRequest(id, request)
     case .closed(let id):
       removeRequest(id)
-      close(id)
+      closeStream(id)
       finishRequest(id)
     case .congested(let id):
-      stalled.begin(id, until: now.instant + configuration.stallTimeout)
-      hub.congested(id)
-      lists.congested(id)
-      flows.release(id)
+      stalled.markStalled(id, until: now.instant + configuration.stallTimeout)
+      hub.markCongested(id)
+      lists.markCongested(id)
+      flows.releaseSeat(id)
     case .writable(let id):
-      stalled.end(id)
-      hub.writable(id)
-      if lists.resume(id) { sharing.add(id, flows.claim(of: id)) }
+      stalled.stopTracking(id)
+      hub.markWritable(id)
+      if lists.markWritable(id) { sharing.enqueue(id, flows.chargeTarget(of: id)) }
     case .store(.completed(let call, let result)): handleStoreResult(call, result)
     case .store(.delivered(let watch, let delivery)):
       if watch == cache.backfillWatch {
@@ -240,15 +240,15 @@ public struct APICore: Core, Sendable {
       } else {
         handleResponse(id, result)
       }
-    case .objectsDecoded(let objects): if let update = cache.handle(objects) { startWatch(update) }
+    case .objectsDecoded(let objects): if let update = cache.addPage(objects) { startWatch(update) }
     case .tick: break
     case .stop:
       isStopping = true
-      emit(hub.stop())
+      emit(hub.endAllWatches())
     }
   }
 
-  mutating func receive(_ id: RequestID, _ request: APIRequest) {
+  mutating func receiveRequest(_ id: RequestID, _ request: APIRequest) {
     // The query is left out because it can contain secrets, such as the arguments of `exec`.
     crashContext.set(request.method, request.info?.target.path ?? "")
     deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
@@ -257,12 +257,12 @@ public struct APICore: Core, Sendable {
   }
 
   /// Whether the request has no response yet. Checks only the key, to avoid copying the exchange.
-  func isOpen(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
+  func isAwaitingResponse(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
 
   /// Discards the state of a streamed response.
-  private mutating func close(_ id: RequestID) {
-    stalled.end(id)
-    hub.close(id)
+  private mutating func closeStream(_ id: RequestID) {
+    stalled.stopTracking(id)
+    hub.removeWatch(id)
     lists.close(id)
   }
 
@@ -274,14 +274,14 @@ public struct APICore: Core, Sendable {
     for effect in effects { emit(effect) }
   }
 
-  mutating func call(_ call: StoreCall, for purpose: CallPurpose) {
+  mutating func callStore(_ call: StoreCall, for purpose: StoreCallPurpose) {
     nextNumber += 1
     let id = StoreCallID(nextNumber)
     purposes[id] = purpose
     emit(.store(.call(id, call)))
   }
 
-  mutating func watchID() -> StoreWatchID {
+  mutating func nextWatchID() -> StoreWatchID {
     nextNumber += 1
     return StoreWatchID(nextNumber)
   }
@@ -289,19 +289,19 @@ public struct APICore: Core, Sendable {
   // MARK: - Time
 
   /// Ends requests that have timed out, retries failed calls, and schedules the next wake-up.
-  private mutating func sweep() {
+  private mutating func processDeadlines() {
     if let backfillDue, backfillDue <= now.instant || !awaitingBackfill.isEmpty { startBackfill() }
     expireRequests()
-    abortStalled()
-    for next in cache.due(now.instant) { perform(next) }
+    abortStalledStreams()
+    for next in cache.dueActions(now.instant) { perform(next) }
     startInternalRequests()
     dispatchQueued()
     renewEventLease()
     emit(hub.tick(now, in: cache))
-    while let id = hub.newlyListing.popFirst() { sharing.add(id, flows.claim(of: id)) }
+    while let id = hub.newlyListing.popFirst() { sharing.enqueue(id, flows.chargeTarget(of: id)) }
     if let due = nextDue { emit(.wake(at: due)) }
     let hasStopped = isStopping && requestCount == 0
-    if hasStopped { audit?.endAll(at: now.wall) }
+    if hasStopped { audit?.endAllRecords(at: now.wall) }
     if let events = audit?.events, !events.isEmpty {
       audit?.events = []
       emit(.audit(events))
@@ -312,27 +312,27 @@ public struct APICore: Core, Sendable {
   private var nextDue: Instant? {
     if hub.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
     var earliest = cache.nextDue
-    func consider(_ due: Instant?) {
+    func updateEarliestDeadline(_ due: Instant?) {
       if let due, earliest.map({ due < $0 }) ?? true { earliest = due }
     }
-    consider(backfillDue)
-    consider(hub.nextDue)
-    consider(eventLease.nextDeadline)
-    consider(deadlines.first?.at)
-    consider(stalled.nextDue)
-    consider(flows.nextDue)
+    updateEarliestDeadline(backfillDue)
+    updateEarliestDeadline(hub.nextDue)
+    updateEarliestDeadline(eventLease.nextDeadline)
+    updateEarliestDeadline(deadlines.first?.at)
+    updateEarliestDeadline(stalled.nextDue)
+    updateEarliestDeadline(flows.nextDue)
     if !isStopping {
-      consider(issuerKeys?.nextDue)
-      consider(extensions.nextDue)
+      updateEarliestDeadline(issuerKeys?.nextDue)
+      updateEarliestDeadline(extensions.nextDue)
     }
-    if !waitDeadlines.isEmpty { consider(waitDeadlines.values.min()) }
+    if !waitDeadlines.isEmpty { updateEarliestDeadline(waitDeadlines.values.min()) }
     return earliest
   }
 
   private mutating func expireRequests() {
-    while let first = deadlines.first, !isOpen(first.id) || first.at <= now.instant {
+    while let first = deadlines.first, !isAwaitingResponse(first.id) || first.at <= now.instant {
       _ = deadlines.popFirst()
-      guard isOpen(first.id) else { continue }
+      guard isAwaitingResponse(first.id) else { continue }
       respond(
         first.id, APIStatus.timeout("request did not complete within requested timeout").response)
     }
@@ -340,14 +340,14 @@ public struct APICore: Core, Sendable {
     for id in waitDeadlines.filter({ $0.value <= now.instant }).keys.sorted() {
       waitDeadlines[id] = nil
       waiting[id] = nil
-      advance(id)
+      advanceRequest(id)
     }
   }
 
   /// Aborts stalled streams. Their clients can resume from where they stopped.
-  private mutating func abortStalled() {
+  private mutating func abortStalledStreams() {
     for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
-      close(id)
+      closeStream(id)
       emit(.abort(id))
     }
   }
@@ -371,7 +371,7 @@ public struct APICore: Core, Sendable {
   private mutating func perform(_ next: WatchCache.Action?) {
     switch next {
     case .list(let request, let page):
-      call(.range(request), for: .list)
+      callStore(.range(request), for: .list)
       if let page { emit(.decodeObjects(page)) }
     case .decodeObjects(let page): emit(.decodeObjects(page))
     case .listed(let update): startWatch(update)
@@ -383,7 +383,7 @@ public struct APICore: Core, Sendable {
 
   /// Starts watching the store after a complete list.
   private mutating func startWatch(_ update: WatchCache.Update) {
-    let watch = watchID()
+    let watch = nextWatchID()
     emit(.store(.watch(watch, cache.startWatch(watch))))
     // This comes first, because a watch that resumes now may need the past changes.
     scheduleBackfill()
@@ -398,13 +398,13 @@ public struct APICore: Core, Sendable {
 
   private mutating func startBackfill() {
     backfillDue = nil
-    let watch = watchID()
+    let watch = nextWatchID()
     if let request = cache.startBackfill(watch) { emit(.store(.watch(watch, request))) }
     resumeAfterBackfill()
   }
 
-  private mutating func handleBackfillDelivery(_ delivery: StoreDelivery) {
-    let (old, next) = (cache.backfillWatch, watchID())
+  private mutating func handleBackfillDelivery(_ delivery: StoreWatchDelivery) {
+    let (old, next) = (cache.backfillWatch, nextWatchID())
     if let request = cache.handle(past: delivery, watch: next, now: now.instant) {
       emit(.store(.watch(next, request)))
     } else if let old, case .events = delivery, !cache.isBackfilling {
@@ -418,7 +418,7 @@ public struct APICore: Core, Sendable {
     guard !cache.isBackfilling else { return }
     let ids = awaitingBackfill
     awaitingBackfill = []
-    for id in ids where isOpen(id) { advance(id) }
+    for id in ids where isAwaitingResponse(id) { advanceRequest(id) }
   }
 
   /// Resumes watches and waiting requests after the view has reached a new revision.
@@ -436,7 +436,7 @@ public struct APICore: Core, Sendable {
     for id in reached {
       waiting[id] = nil
       waitDeadlines[id] = nil
-      advance(id)
+      advanceRequest(id)
     }
   }
 }

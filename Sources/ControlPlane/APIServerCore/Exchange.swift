@@ -8,9 +8,9 @@ public import ReconcilerKit
 ///
 /// Handlers are level-triggered, like reconcilers: after each wait, the handler runs again with the
 /// same exchange and decides from the current view.
-public struct Exchange: Sendable {
+public struct RequestState: Sendable {
   /// The immutable fields, behind one reference because an exchange is moved often.
-  private var origin: Origin
+  private var origin: OriginalRequest
   /// Nil until the request is authenticated.
   public var user: UserInfo?
   /// The authenticated user. It differs from `user` during impersonation.
@@ -30,7 +30,7 @@ public struct Exchange: Sendable {
   /// The number of this request's Txns that failed because a compared key had changed.
   public var conflictCount = 0
   /// The last result from the store or the shell, for the handler that requested it.
-  @IndirectOptional public var lastResult: CallResult?
+  @IndirectOptional public var lastResult: StoreCallResult?
   /// The values of the response's `Warning` headers (RFC 7234 §5.5, code 299), whatever its status.
   public var warnings: [String] = []
   /// The annotations that admission adds to the audit log.
@@ -49,20 +49,20 @@ public struct Exchange: Sendable {
   /// The progress of a list from the view through its candidate objects.
   @IndirectOptional var selection: ListSelection?
   /// The response format for a single object. It is cached because the handler runs twice.
-  var representation: Representation?
+  var representation: ResponseFormat?
 
   /// The request info with its custom resource resolved. The resource may change while the request
   /// waits.
   var resolved: RequestInfo?
-  @IndirectOptional var custom: CustomProgress?
+  @IndirectOptional var custom: CustomResourceProgress?
 
-  private final class Origin: Sendable {
+  private final class OriginalRequest: Sendable {
     let id: RequestID
     let request: APIRequest
     let info: RequestInfo
-    let arrived: Moment
+    let arrived: ClockReading
 
-    init(_ id: RequestID, _ request: APIRequest, _ info: RequestInfo, _ arrived: Moment) {
+    init(_ id: RequestID, _ request: APIRequest, _ info: RequestInfo, _ arrived: ClockReading) {
       self.id = id
       self.request = request
       self.info = info
@@ -70,21 +70,21 @@ public struct Exchange: Sendable {
     }
   }
 
-  public init(id: RequestID, request: APIRequest, info: RequestInfo, arrived: Moment) {
-    origin = Origin(id, request, info, arrived)
+  public init(id: RequestID, request: APIRequest, info: RequestInfo, arrived: ClockReading) {
+    origin = OriginalRequest(id, request, info, arrived)
   }
 
   /// Replaces the request with the version that a mutating webhook has changed.
   mutating func replaceRequest(by request: APIRequest) {
-    origin = Origin(id, request, request.info ?? info, arrived)
+    origin = OriginalRequest(id, request, request.info ?? info, arrived)
   }
 
   public var id: RequestID { origin.id }
   public var request: APIRequest { origin.request }
   public var info: RequestInfo { resolved ?? origin.info }
-  public var arrived: Moment { origin.arrived }
+  public var arrived: ClockReading { origin.arrived }
 
-  public enum CallResult: Hashable, Sendable {
+  public enum StoreCallResult: Hashable, Sendable {
     case range(RangeResponse)
     /// The requested revision has been compacted.
     case compacted
@@ -96,7 +96,7 @@ public struct Exchange: Sendable {
   }
 }
 
-extension Exchange {
+extension RequestState {
   /// The client shown in the cluster history: the first word of the User-Agent header. For an
   /// impersonated user, it also names the authenticated user.
   var clientName: Bytes {

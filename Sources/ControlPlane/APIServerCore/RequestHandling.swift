@@ -15,10 +15,10 @@ struct ServerContext: Sendable {
   let now: WallTime
   let instant: Instant
   /// The RBAC rules at `revision`.
-  let access: AccessRules
+  let access: RBACIndex
   let tokens: TokenCache
   /// Nil if no OIDC issuer is configured.
-  let issuerKeys: IssuerKeys?
+  let issuerKeys: OIDCKeyCache?
   let labels: ObjectLabelIndex
   let extensions: ExtensionAPIs
   let unreadable: UnreadableKeys
@@ -46,68 +46,68 @@ public struct APISettings: Equatable, Sendable {
 }
 
 /// Routes an authenticated request to its handler.
-enum RequestHandling {
+enum RequestRouter {
   /// Runs repeatedly until it responds (see `Exchange`). A thrown error becomes the response once
   /// the view is fresh.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func routeRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     if exchange.info.resource == nil, exchange.info.target.path == DelegatedStep.path {
-      return try DelegatedAdmission.verdict(&exchange, serving, &context)
+      return try DelegatedAdmission.handleRequest(&exchange, serving, &context)
     }
     if !exchange.isAuthorized {
       try checkTimeout(exchange.info)
-      if let verdict = DashboardRequest.verdict(exchange, serving) { return verdict }
-      if let verdict = try HistoryRequest.verdict(exchange, serving) { return verdict }
-      if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
+      if let verdict = DashboardRequest.handleRequest(exchange, serving) { return verdict }
+      if let verdict = try HistoryRequest.handleRequest(exchange, serving) { return verdict }
+      if let verdict = try Authorization.authorize(&exchange, serving) { return verdict }
     }
-    if let verdict = try ExtensionProxy.verdict(&exchange, serving, random: &context.random) {
+    if let verdict = try ExtensionProxy.handleRequest(&exchange, serving, random: &context.random) {
       return verdict
     }
     guard let resource = exchange.info.resource else {
-      if exchange.info.target.path == "/metrics" { return try metrics(exchange) }
-      return try Documents.verdict(&exchange, serving)
+      if exchange.info.target.path == "/metrics" { return try serveMetrics(exchange) }
+      return try NonResourceHandler.handleRequest(&exchange, serving)
     }
     if DeletedPodSearch.serves(resource) {
-      return try DeletedPodSearch.verdict(exchange, resource, serving)
+      return try DeletedPodSearch.handleRequest(exchange, resource, serving)
     }
-    if let verdict = try serving.unreadable.verdict(exchange, serving) { return verdict }
+    if let verdict = try serving.unreadable.handleRequest(exchange, serving) { return verdict }
     if resource.resource?.kind.isCustom != false,
-      let verdict = try CustomRequest.verdict(&exchange, serving, &context)
+      let verdict = try CustomResourceHandler.handleRequest(&exchange, serving, &context)
     {
       return verdict
     }
     guard let served = resource.resource else {
-      return try ResourceMetrics.verdict(exchange, resource, serving)
+      return try ResourceMetrics.handleRequest(exchange, resource, serving)
     }
     if served.kind.isNamespaced, resource.namespace.isEmpty, !resource.name.isEmpty {
       throw .noSuchPath
     }
-    exchange.warnings = WriteWarnings.deprecation(served.kind)
-    if let verdict = try DocumentAdmission.verdict(&exchange, serving, &context) { return verdict }
-    defer { DocumentAdmission.addWarnings(to: &exchange) }
-    if let verdict = try Reviews.verdict(&exchange, serving, &context) { return verdict }
-    if resource.plural == "pods", let connection = PodConnection(rawValue: resource.subresource) {
-      return try connection.verdict(exchange, resource, serving)
+    exchange.warnings = WriteWarnings.deprecationWarnings(served.kind)
+    if let verdict = try UnstoredObjectAdmission.admitRequest(&exchange, serving, &context) { return verdict }
+    defer { UnstoredObjectAdmission.addWarnings(to: &exchange) }
+    if let verdict = try ReviewHandler.handleRequest(&exchange, serving, &context) { return verdict }
+    if resource.plural == "pods", let connection = PodConnectSubresource(rawValue: resource.subresource) {
+      return try connection.handleRequest(exchange, resource, serving)
     }
     if resource.subresource == "proxy", ["pods", "services"].contains(resource.plural) {
-      return try ProxyRequest.verdict(exchange, resource, serving, random: &context.random)
+      return try ProxyRequest.handleRequest(exchange, resource, serving, random: &context.random)
     }
     if resource.subresource == "proxy", resource.plural == "nodes" {
-      return try NodeProxy.verdict(exchange, resource, serving)
+      return try NodeProxy.handleRequest(exchange, resource, serving)
     }
     switch exchange.info.verb {
     case .get where resource.plural == "pods" && resource.subresource == "log":
-      return try PodLogHandler.verdict(exchange, resource, serving)
+      return try PodLogHandler.handleRequest(exchange, resource, serving)
     case .get, .list:
       return resource.plural == "componentstatuses"
-        ? try ComponentStatuses.verdict(&exchange, serving)
-        : try ReadHandler.verdict(&exchange, serving)
-    case .watch: return try ReadHandler.verdict(&exchange, serving)
+        ? try ComponentStatuses.handleRequest(&exchange, serving)
+        : try ReadHandler.handleRequest(&exchange, serving)
+    case .watch: return try ReadHandler.handleRequest(&exchange, serving)
     case .create, .update, .patch, .delete, .deletecollection:
       return served.kind == .customResourceDefinition
-        ? try WriteHandler.definitionVerdict(&exchange, serving, &context)
-        : try WriteHandler.verdict(&exchange, serving, &context)
+        ? try WriteHandler.handleCRDWrite(&exchange, serving, &context)
+        : try WriteHandler.handleRequest(&exchange, serving, &context)
     case .post, .put, .head, .options: throw .noSuchPath
     }
   }
@@ -118,12 +118,12 @@ enum RequestHandling {
       !info.isLongRunning
     else { return }
     throw .badRequest(
-      "invalid timeout specified in the request URL - time: invalid duration \(GoText.quoted(text))"
+      "invalid timeout specified in the request URL - time: invalid duration \(GoStringFormatting.quoted(text))"
     )
   }
 
   /// Serves `/metrics`, which the shell renders.
-  private static func metrics(_ exchange: Exchange) throws(APIStatus) -> HandlerAction {
+  private static func serveMetrics(_ exchange: RequestState) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get else { throw .noSuchPath }
     switch exchange.shellResponse(to: .metrics) {
     case nil: return .callShell(.metrics)
@@ -137,7 +137,7 @@ enum RequestHandling {
   }
 
   /// Whether the error is caused by the request itself, so that a newer view cannot change it.
-  static func isFinal(_ status: APIStatus) -> Bool {
+  static func isIndependentOfView(_ status: APIStatus) -> Bool {
     switch status.code {
     case 400, 401, 405, 406, 413, 415: true
     default: false

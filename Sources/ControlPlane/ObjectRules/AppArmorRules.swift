@@ -24,7 +24,7 @@ extension BuiltInAdmission {
 
 extension Validator {
   /// Rejects AppArmor annotations of a new pod that would have no effect.
-  mutating func appArmorAnnotations(of pod: JSONObject) {
+  mutating func validateAppArmorAnnotations(of pod: JSONObject) {
     let annotations = pod.appArmorAnnotations
     guard !annotations.isEmpty else { return }
     let spec = CoreV1.Pod(pod).spec
@@ -49,7 +49,7 @@ extension Validator {
   }
 
   /// Rejects changes to a pod's AppArmor annotations, because its containers would not follow them.
-  mutating func appArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
+  mutating func validateAppArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
     let changed = (pod.appArmorAnnotations + old.appArmorAnnotations).map(\.name).filter {
       pod.metadata.annotations.json[$0] != old.metadata.annotations.json[$0]
     }

@@ -16,38 +16,38 @@ extension KindRules {
       defaults: { ClusterDefaults.applyToSecret(&$0[as: CoreV1.Secret.self]) },
       content: { $0.validateSecret($1) },
       update: { $0.validateSecretUpdate($1, replacing: $2) }),
-    .serviceAccount: KindRules(defaults: ClusterDefaults.serviceAccount),
+    .serviceAccount: KindRules(defaults: ClusterDefaults.defaultServiceAccount),
   ]
 
   // MARK: - Network
 
   private static let network: [Kind: KindRules] = [
     .service: KindRules(
-      name: NameSyntax.validateLabel, defaults: ServiceDefaults.apply,
-      completion: ServiceDefaults.complete, beforeUpdate: ServiceDefaults.beforeUpdate,
+      name: NameSyntax.validateDNSLabel, defaults: ServiceDefaults.apply,
+      completion: ServiceDefaults.fillClusterIPs, beforeUpdate: ServiceDefaults.prepareForUpdate,
       newStatus: emptyBalancer,
       content: { $0.validateService($1) }, update: { $0.validateServiceUpdate($1, replacing: $2) },
       status: { $0.validateLoadBalancerStatus($1) }),
     .endpoints: KindRules(
-      defaults: { DefaultRows.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }),
+      defaults: { ConstantDefaults.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }),
     .endpointSlice: KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.endpointSlice,
+      countsGenerations: true, defaults: ClusterDefaults.defaultEndpointSlice,
       content: { $0.validateEndpointSlice($1) },
       update: { $0.validateImmutable("addressType", of: $1, replacing: $2) }),
     .ingress: KindRules(
-      countsGenerations: true, clusterAdmission: ClusterAdmission.defaultIngressClass,
+      countsGenerations: true, clusterAdmission: ClusterAdmission.setDefaultIngressClass,
       newStatus: emptyBalancer, content: { $0.validateIngress($1) },
       newContent: { $0.validateNewIngress($1) },
       status: { $0.validateLoadBalancerStatus($1) }),
     kind("ingressclasses"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.ingressClass.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.ingressClass.apply(to: &$0) },
       content: { $0.validateIngressClass($1) },
       update: { $0.validateIngressClassUpdate($1, replacing: $2) }),
     .networkPolicy: KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.networkPolicy,
+      countsGenerations: true, defaults: ClusterDefaults.defaultNetworkPolicy,
       content: { $0.validateNetworkPolicy($1) }),
     kind("ipaddresses"): KindRules(
-      name: AddressSyntax.addressErrors, defaults: ClusterDefaults.parentReference,
+      name: AddressSyntax.addressErrors, defaults: ClusterDefaults.defaultParentReference,
       content: { $0.validateParentReference($1) },
       update: { $0.validateParentReferenceUpdate($1, replacing: $2) }),
     kind("servicecidrs"): KindRules(
@@ -59,17 +59,17 @@ extension KindRules {
 
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRole,
       content: { $0.validateRole($1, isNamespaced: true) }),
     .clusterRole: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRole,
       content: { $0.validateRole($1, isNamespaced: false) }),
     .roleBinding: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRoleBinding,
       content: { $0.validateRoleBinding($1, isNamespaced: true) },
       update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .clusterRoleBinding: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRoleBinding,
       content: { $0.validateRoleBinding($1, isNamespaced: false) },
       update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .certificateSigningRequest: KindRules(
@@ -82,7 +82,7 @@ extension KindRules {
 
   private static let quotas: [Kind: KindRules] = [
     .resourceQuota: KindRules(
-      defaults: ClusterDefaults.resourceQuota, newStatus: emptyStatus,
+      defaults: ClusterDefaults.defaultResourceQuota, newStatus: emptyStatus,
       content: { $0.validateResourceQuota($1) },
       update: { $0.validateResourceQuotaUpdate($1, replacing: $2) },
       status: {
@@ -90,10 +90,10 @@ extension KindRules {
         $0.validateQuotaAmounts("used", of: $1)
       }),
     .limitRange: KindRules(
-      defaults: ClusterDefaults.limitRange, content: { $0.validateLimitRange($1) }),
+      defaults: ClusterDefaults.defaultLimitRange, content: { $0.validateLimitRange($1) }),
     .priorityClass: KindRules(
-      countsGenerations: true, defaults: { DefaultRows.priorityClass.apply(to: &$0) },
-      clusterAdmission: ClusterAdmission.oneDefaultPriority,
+      countsGenerations: true, defaults: { ConstantDefaults.priorityClass.apply(to: &$0) },
+      clusterAdmission: ClusterAdmission.rejectSecondDefaultPriorityClass,
       content: { $0.validatePriorityClass($1) },
       update: { $0.validatePriorityClassUpdate($1, replacing: $2) }),
     kind("runtimeclasses"): KindRules(
@@ -105,42 +105,42 @@ extension KindRules {
 
   private static let server: [Kind: KindRules] = [
     kind("customresourcedefinitions"): KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.customResource,
-      beforeUpdate: { object, _ in ClusterDefaults.storedVersions(&object) },
-      newStatus: ClusterDefaults.customResourceStatus, content: { $0.validateCRD($1) },
+      countsGenerations: true, defaults: ClusterDefaults.defaultCRD,
+      beforeUpdate: { object, _ in ClusterDefaults.updateStoredVersions(&object) },
+      newStatus: ClusterDefaults.defaultCRDStatus, content: { $0.validateCRD($1) },
       newContent: { $0.validateAPIApproval(of: $1, replacing: nil) },
       update: { $0.validateCRDUpdate($1, replacing: $2) },
       status: { $0.ifObject("acceptedNames", of: $1) { $0.validateDefinitionNames($1) } }),
     kind("apiservices"): KindRules(
       name: NameSyntax.validatePathSegment,
-      defaults: { DefaultRows.apiService.apply(to: &$0) },
-      newStatus: ClusterDefaults.apiServiceStatus, content: { $0.validateAPIService($1) }),
+      defaults: { ConstantDefaults.apiService.apply(to: &$0) },
+      newStatus: ClusterDefaults.defaultAPIServiceStatus, content: { $0.validateAPIService($1) }),
     kind("flowschemas"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.flowSchema.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.flowSchema.apply(to: &$0) },
       newStatus: emptyStatus, content: { $0.validateFlowSchema($1) }),
     kind("prioritylevelconfigurations"): KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.priorityLevel, newStatus: emptyStatus,
+      countsGenerations: true, defaults: ClusterDefaults.defaultPriorityLevel, newStatus: emptyStatus,
       content: { $0.validatePriorityLevel($1) }),
   ]
 
   private static let admissionKinds: [Kind: KindRules] = [
     kind("validatingwebhookconfigurations"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.validatingWebhooks.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.validatingWebhooks.apply(to: &$0) },
       content: { $0.validateWebhooks($1) }),
     kind("mutatingwebhookconfigurations"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.mutatingWebhooks.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.mutatingWebhooks.apply(to: &$0) },
       content: { $0.validateWebhooks($1) }),
     kind("validatingadmissionpolicies"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.admissionPolicy.apply(to: &$0) },
       newStatus: emptyStatus, content: { $0.validateAdmissionPolicy($1) }),
     .mutatingAdmissionPolicy: KindRules(
-      countsGenerations: true, defaults: { DefaultRows.admissionPolicy.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.admissionPolicy.apply(to: &$0) },
       content: { $0.validateMutatingPolicy($1) }),
     .mutatingAdmissionPolicyBinding: KindRules(
-      countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.admissionBinding.apply(to: &$0) },
       content: { $0.validateAdmissionBinding($1, hasActions: false) }),
     kind("validatingadmissionpolicybindings"): KindRules(
-      countsGenerations: true, defaults: { DefaultRows.admissionBinding.apply(to: &$0) },
+      countsGenerations: true, defaults: { ConstantDefaults.admissionBinding.apply(to: &$0) },
       content: { $0.validateAdmissionBinding($1) }),
   ]
 
@@ -161,9 +161,9 @@ extension KindRules {
 /// Admission that depends on other objects in the cluster.
 enum ClusterAdmission {
   /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
-  static func defaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
+  static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
     guard let kind = Kind.stored(plural: "ingressclasses"),
-      IngressClasses.name(in: ingress) == nil
+      IngressClasses.className(in: ingress) == nil
     else { return nil }
     let marked = view.objects(kind).filter {
       $0.meta.annotations["ingressclass.kubernetes.io/is-default-class"] == "true"
@@ -180,7 +180,7 @@ enum ClusterAdmission {
   }
 
   /// Rejects a second default PriorityClass (plugin Priority).
-  static func oneDefaultPriority(_ object: inout JSONObject, in view: ClusterView) -> Rejection? {
+  static func rejectSecondDefaultPriorityClass(_ object: inout JSONObject, in view: ClusterView) -> Rejection? {
     guard SchedulingV1.PriorityClass(object).globalDefault else { return nil }
     let other = view.objects(.priorityClass).first { SchedulingV1.PriorityClass($0).globalDefault }
     guard let other else { return nil }

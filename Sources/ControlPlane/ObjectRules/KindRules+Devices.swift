@@ -10,17 +10,17 @@ extension KindRules {
       content: { $0.validateResourceSlice($1) },
       update: { $0.validateResourceSliceUpdate($1, replacing: $2) }),
     .resourceClaim: KindRules(
-      defaults: { _ = claimDefaults(&$0) },
+      defaults: { _ = defaultResourceClaim(&$0) },
       clusterAdmission: {
-        adminAccess(in: ResourceV1.ResourceClaim($0).spec, of: $0, .resourceClaim, $1)
+        checkAdminAccess(in: ResourceV1.ResourceClaim($0).spec, of: $0, .resourceClaim, $1)
       },
       newStatus: { $0["status"] = [:] }, content: { $0.validateResourceClaimSpec(of: $1) },
       update: { $0.validateImmutableValue("spec", of: $1, replacing: $2) },
       status: { $0.validateResourceClaimStatus($1) }),
     .resourceClaimTemplate: KindRules(
-      defaults: { Defaults.edit("spec", of: &$0, claimDefaults) },
+      defaults: { Defaults.editMember("spec", of: &$0, defaultResourceClaim) },
       clusterAdmission: {
-        adminAccess(
+        checkAdminAccess(
           in: ResourceV1.ResourceClaimTemplate($0).spec.spec, of: $0, .resourceClaimTemplate, $1)
       },
       content: { $0.validateResourceClaimTemplate($1) },
@@ -30,7 +30,7 @@ extension KindRules {
   private static let adminLabel = "resource.kubernetes.io/admin-access"
 
   /// Sets the defaults of `spec`. Returns whether any was missing.
-  private static func claimDefaults(_ holder: inout JSONObject) -> Bool {
+  private static func defaultResourceClaim(_ holder: inout JSONObject) -> Bool {
     func fill(_ request: inout ResourceV1.DeviceSubRequest) {
       requestDefaults.apply(to: &request.json)
       if request.allocationMode == "ExactCount", request.count == 0 { request.count = 1 }
@@ -70,7 +70,7 @@ extension KindRules {
   }
 
   /// Rejects admin access to devices that other pods use, unless the namespace allows it.
-  private static func adminAccess(
+  private static func checkAdminAccess(
     in spec: ResourceV1.ResourceClaimSpec, of object: JSONObject, _ kind: Kind, _ view: ClusterView
   ) -> Rejection? {
     let requests = spec.devices.requests

@@ -16,7 +16,7 @@ extension KindRules {
   // MARK: - Workloads
 
   private static let daemonSet = KindRules(
-    countsGenerations: true, defaults: Defaults.daemonSet,
+    countsGenerations: true, defaults: Defaults.defaultDaemonSet,
     admission: BuiltInAdmission.admitNewDaemonSet,
     beforeUpdate: BuiltInAdmission.admitDaemonSetUpdate,
     newStatus: {
@@ -30,14 +30,14 @@ extension KindRules {
     status: { $0.validateDaemonSetStatus($1) })
 
   private static let statefulSet = KindRules(
-    countsGenerations: true, defaults: Defaults.statefulSet,
+    countsGenerations: true, defaults: Defaults.defaultStatefulSet,
     newStatus: { $0["status"] = ["replicas": 0, "availableReplicas": 0] },
     content: { $0.validateStatefulSet($1) },
     update: { $0.validateStatefulSetUpdate($1, replacing: $2) },
     status: { $0.validateStatefulSetStatus($1) })
 
   private static let replicationController = KindRules(
-    countsGenerations: true, defaults: Defaults.replicationController,
+    countsGenerations: true, defaults: Defaults.defaultReplicationController,
     newStatus: { $0["status"] = ["replicas": 0] },
     content: { $0.validateReplicationController($1) },
     status: {
@@ -46,7 +46,7 @@ extension KindRules {
     })
 
   private static let podTemplate = KindRules(
-    countsGenerations: true, defaults: Defaults.podTemplate,
+    countsGenerations: true, defaults: Defaults.defaultPodTemplate,
     content: { $0.validatePodTemplateObject($1) })
 
   private static let controllerRevision = KindRules(
@@ -54,7 +54,7 @@ extension KindRules {
     update: { $0.validateControllerRevisionUpdate($1, replacing: $2) })
 
   private static let job = KindRules(
-    countsGenerations: true, defaults: Defaults.job,
+    countsGenerations: true, defaults: Defaults.defaultJob,
     completion: { BuiltInAdmission.generateJobSelector(&$0[as: BatchV1.Job.self]) },
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.validateJob($1) }, newContent: { $0.validateNewJob($1) },
@@ -62,14 +62,14 @@ extension KindRules {
     status: { $0.validateJobStatus($1) })
 
   private static let cronJob = KindRules(
-    countsGenerations: true, defaults: Defaults.cronJob,
+    countsGenerations: true, defaults: Defaults.defaultCronJob,
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.validateCronJob($1) }, newContent: { $0.validateNewCronJob($1) })
 
   // MARK: - Scaling and policy
 
   private static let horizontalPodAutoscaler = KindRules(
-    defaults: Defaults.horizontalPodAutoscaler,
+    defaults: Defaults.defaultHorizontalPodAutoscaler,
     newStatus: { $0["status"] = ["desiredReplicas": 0, "currentMetrics": nil] },
     content: { $0.validateHorizontalPodAutoscaler($1) },
     status: {
@@ -89,7 +89,7 @@ extension KindRules {
   // MARK: - Storage
 
   private static let persistentVolumeClaim = KindRules(
-    defaults: Defaults.persistentVolumeClaim,
+    defaults: Defaults.defaultPersistentVolumeClaim,
     admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pvc-protection") },
     clusterAdmission: BuiltInAdmission.setDefaultStorageClass,
     newStatus: { $0["status"] = ["phase": "Pending"] },
@@ -97,7 +97,7 @@ extension KindRules {
     update: { $0.validateClaimUpdate($1, replacing: $2) })
 
   private static let persistentVolume = KindRules(
-    defaults: Defaults.persistentVolume,
+    defaults: Defaults.defaultPersistentVolume,
     admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pv-protection") },
     newStatus: { volume in
       volume[as: CoreV1.PersistentVolume.self].status = .init { [volume] in
@@ -108,7 +108,7 @@ extension KindRules {
     update: { $0.validatePersistentVolumeUpdate($1, replacing: $2) })
 
   private static let storageClass = KindRules(
-    defaults: { DefaultRows.storageClass.apply(to: &$0) },
+    defaults: { ConstantDefaults.storageClass.apply(to: &$0) },
     content: { $0.validateStorageClass($1) },
     update: { $0.validateStorageClassUpdate($1, replacing: $2) })
 
@@ -120,15 +120,15 @@ extension KindRules {
   private static let csiDriver = KindRules(
     defaults: { driver in
       if driver["spec"]?["volumeLifecycleModes"] == [] {
-        driver.edit("spec") { $0["volumeLifecycleModes"] = nil }
+        driver.editMember("spec") { $0["volumeLifecycleModes"] = nil }
       }
-      DefaultRows.csiDriver.apply(to: &driver)
+      ConstantDefaults.csiDriver.apply(to: &driver)
     }, content: { $0.validateCSIDriver($1) },
     update: { $0.validateCSIDriverUpdate($1, replacing: $2) })
 
   private static let csiNode = KindRules(
     defaults: { node in
-      Defaults.edit("spec", of: &node) { spec in
+      Defaults.editMember("spec", of: &node) { spec in
         guard spec["drivers"]?.array?.isEmpty ?? (spec["drivers"] == nil) else { return false }
         spec["drivers"] = .null
         return true

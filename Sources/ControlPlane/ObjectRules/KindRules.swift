@@ -34,12 +34,12 @@ public struct KindRules: Sendable {
   var status: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
 
   public static subscript(kind: Kind) -> KindRules {
-    kind.custom.map { custom($0.version) } ?? table[kind] ?? plain
+    kind.custom.map { forCustomKind($0.version) } ?? table[kind] ?? plain
   }
 
   /// Returns the rules of a custom kind. The registry validates its content against its schema
   /// separately.
-  private static func custom(_ version: DefinedVersion) -> KindRules {
+  private static func forCustomKind(_ version: DefinitionVersion) -> KindRules {
     KindRules(
       countsGenerations: true, defaults: { $0 = version.normalized($0) },
       newStatus: { if version.hasStatus { $0["status"] = nil } })
@@ -58,24 +58,24 @@ public struct KindRules: Sendable {
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,
     .node: node, .lease: KindRules(content: { $0.validateLease($1) }),
     .event: KindRules(
-      defaults: { DefaultRows.event.apply(to: &$0) }, content: { $0.validateEvent($1) },
+      defaults: { ConstantDefaults.event.apply(to: &$0) }, content: { $0.validateEvent($1) },
       newContent: { $0.validateNewEvent($1) }),
   ]
 
   private static let pod = KindRules(
-    countsGenerations: true, defaults: Defaults.pod,
+    countsGenerations: true, defaults: Defaults.defaultPod,
     admission: { BuiltInAdmission.admitNewPod(&$0[as: CoreV1.Pod.self]) },
     clusterAdmission: { BuiltInAdmission.admitNewPodWithView(&$0[as: CoreV1.Pod.self], $1) },
     newStatus: { PodDefaults.setInitialStatus(of: &$0[as: CoreV1.Pod.self]) },
     content: { $0.validatePod($1) },
     newContent: {
       $0.validateNewPod($1)
-      $0.appArmorAnnotations(of: $1)
+      $0.validateAppArmorAnnotations(of: $1)
     },
     update: { $0.validatePodUpdate($1, replacing: $2) }, status: { $0.validatePodStatus($1) })
 
   private static let deployment = KindRules(
-    countsGenerations: true, defaults: Defaults.deployment,
+    countsGenerations: true, defaults: Defaults.defaultDeployment,
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.validateDeployment($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
@@ -89,7 +89,7 @@ public struct KindRules: Sendable {
     })
 
   private static let replicaSet = KindRules(
-    countsGenerations: true, defaults: Defaults.replicaSet,
+    countsGenerations: true, defaults: Defaults.defaultReplicaSet,
     newStatus: { $0["status"] = ["replicas": 0] },
     content: { $0.validateReplicaSet($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
@@ -99,7 +99,7 @@ public struct KindRules: Sendable {
     })
 
   private static let namespace = KindRules(
-    name: NameSyntax.validateLabel, defaults: Defaults.namespaceLabel,
+    name: NameSyntax.validateDNSLabel, defaults: Defaults.addNamespaceNameLabel,
     admission: { BuiltInAdmission.admitNewNamespace(&$0[as: CoreV1.Namespace.self]) },
     newStatus: { $0["status"] = ["phase": "Active"] },
     newContent: { $0.validateNamespaceFinalizers($1) })
@@ -107,7 +107,7 @@ public struct KindRules: Sendable {
   private static let node = KindRules(
     defaults: { Defaults.syncPodCIDRs(of: &$0[as: CoreV1.Node.self]) },
     admission: { BuiltInAdmission.admitNewNode(&$0[as: CoreV1.Node.self]) },
-    newStatus: Defaults.nodeStatus,
+    newStatus: Defaults.defaultNodeStatus,
     content: { $0.validateNode($1) },
     update: { $0.validateNodeUpdate($1, replacing: $2) },
     status: {

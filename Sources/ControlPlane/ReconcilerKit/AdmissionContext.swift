@@ -8,7 +8,7 @@ public struct AdmissionContext: Sendable {
   public var user: JSONValue?
   /// Set only in an API server. Elsewhere, a write that needs it fails with
   /// `Rejection.needsAPIServer`.
-  public var server: Server?
+  public var server: ServerInputs?
   /// The kinds that the view caches completely. A policy with params of these kinds needs no API
   /// server.
   public var cachedKinds: Set<Kind> = []
@@ -19,7 +19,7 @@ public struct AdmissionContext: Sendable {
   /// rejected ones.
   public var notes = AdmissionNotes()
 
-  public struct Server: Sendable {
+  public struct ServerInputs: Sendable {
     public var responses: WebhookResponses
     public var authorizer: AuthorizerQuery.Authorizer
     /// The resource, in the API version that the client uses.

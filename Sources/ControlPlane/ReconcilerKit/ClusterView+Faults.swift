@@ -17,21 +17,21 @@ extension ClusterView {
   /// Whether the key, or the API object that it is derived from, is unreadable.
   public func isUnreadable(_ key: StoreKey) -> Bool {
     guard !unreadable.isEmpty else { return false }
-    return unreadable[key] != nil || source(of: key).flatMap { unreadable[.object($0)] } != nil
+    return unreadable[key] != nil || sourceObjectKey(of: key).flatMap { unreadable[.object($0)] } != nil
   }
 
   /// Returns the API object that a key is derived from, or that a node report describes.
-  public func source(of key: StoreKey) -> ObjectKey? {
+  public func sourceObjectKey(of key: StoreKey) -> ObjectKey? {
     switch key {
     case .object(let key): key
     case .desiredPod(_, let uid), .actualPod(_, let uid): object(uid: uid)?.objectKey
     case .record(.service(let service)):
-      PodSources.key(.service, service.name, in: service.namespace)
+      PodConfigSources.key(.service, service.name, in: service.namespace)
     case .record(.endpoints(let service, let slice)):
-      PodSources.key(.endpointSlice, slice, in: service.namespace)
-    case .policy(.pod(let namespace, let name)): PodSources.key(.pod, name, in: namespace)
+      PodConfigSources.key(.endpointSlice, slice, in: service.namespace)
+    case .policy(.pod(let namespace, let name)): PodConfigSources.key(.pod, name, in: namespace)
     case .policy(.policy(let namespace, let name)):
-      PodSources.key(.networkPolicy, name, in: namespace)
+      PodConfigSources.key(.networkPolicy, name, in: namespace)
     case .policy(.namespace(let name)): ObjectKey(.namespace, name: name)
     case .record(.node(let node)), .actualNode(let node), .actualProxy(let node),
       .actualBalancer(let node), .actualIngress(let node):
@@ -47,13 +47,13 @@ extension ClusterView {
     guard case .key(let key) = key else { return 0 }
     let own = self[key]?.modRevision ?? 0
     if case .object = key { return own }
-    return max(own, source(of: key).flatMap { self[$0] }?.modRevision ?? 0)
+    return max(own, sourceObjectKey(of: key).flatMap { self[$0] }?.modRevision ?? 0)
   }
 
   /// Attributes a crash from now on to this key. A reconciler that handles many objects in one plan
   /// calls it for each, so that only the object that caused a crash is quarantined.
   public func beginProcessing(_ key: WorkKey) {
     guard let reader else { return }
-    reader.crashContext.set(reconciler: reader.name, key: key.text, revision: revision(of: key))
+    reader.crashContext.setCurrentWork(reconciler: reader.name, key: key.text, revision: revision(of: key))
   }
 }

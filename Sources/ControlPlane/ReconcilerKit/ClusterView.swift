@@ -9,7 +9,7 @@ public import Schemas
 /// Results are sorted by store key, so that decisions do not depend on hash order.
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
-  private var byCollection: [Collection: SortedObjects] = [:]
+  private var byCollection: [KeyCollection: SortedObjects] = [:]
   @Indirect private var indexes: Indexes = Indexes()
   private var isFullyIndexed = true
   /// The API types, including those of the CustomResourceDefinitions in the view.
@@ -54,7 +54,7 @@ public struct ClusterView: Sendable {
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
-    counted(slice(of: kind, in: namespace))
+    recordingVisits(slice(of: kind, in: namespace))
   }
 
   public func count(of kind: Kind, in namespace: String? = nil) -> Int {
@@ -70,8 +70,8 @@ public struct ClusterView: Sendable {
     guard hasLabelIndex(kind),
       let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
       names.count * 4 < all.count
-    else { return counted(all).filter { selector.matches($0.meta.labels) } }
-    countVisits(names.count)
+    else { return recordingVisits(all).filter { selector.matches($0.meta.labels) } }
+    addToVisitCount(names.count)
     return objects(kind, in: namespace, named: names).filter { selector.matches($0.meta.labels) }
   }
 
@@ -83,7 +83,7 @@ public struct ClusterView: Sendable {
       return objects(kind, in: namespace).filter { $0.selector.matches(labels) }
     }
     let (names, tested) = indexes.bySelector.names(selecting: labels, kind, in: namespace)
-    countVisits(tested)
+    addToVisitCount(tested)
     return objects(kind, in: namespace, named: names)
   }
 
@@ -95,34 +95,34 @@ public struct ClusterView: Sendable {
   private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
-      return kind.isCustom ? all.range(withPrefix: Collection.objects(kind).prefix) : all.items[...]
+      return kind.isCustom ? all.objects(withPrefix: KeyCollection.objects(kind).prefix) : all.items[...]
     }
-    return all.range(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
+    return all.objects(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
   }
 
-  private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.covers(kind) }
+  private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.isIndexed(kind) }
 
   private func hasSelectorIndex(_ kind: Kind) -> Bool {
-    isFullyIndexed ? ObjectsBySelector.covers(kind) : kind == .podDisruptionBudget
+    isFullyIndexed ? ObjectsBySelector.isIndexed(kind) : kind == .podDisruptionBudget
   }
 
-  private func countVisits(_ count: Int) { visitCount?.with { $0 += count } }
+  private func addToVisitCount(_ count: Int) { visitCount?.withLock { $0 += count } }
 
-  private func counted(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
-    countVisits(objects?.count ?? 0)
+  private func recordingVisits(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
+    addToVisitCount(objects?.count ?? 0)
     return objects ?? []
   }
 
-  public func objects(in collection: Collection) -> ArraySlice<StoredObject> {
+  public func objects(in collection: KeyCollection) -> ArraySlice<StoredObject> {
     switch collection {
     case .objects(let kind): return objects(kind)
     case .registry, .customObjects:
       let parts = byCollection.keys.filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return counted(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
+      return recordingVisits(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return counted(byCollection[collection]?.items[...])
+      return recordingVisits(byCollection[collection]?.items[...])
     }
   }
 
@@ -143,73 +143,73 @@ public struct ClusterView: Sendable {
 
   /// Returns the API objects that have an owner reference to this uid.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    counted(indexes.byOwner[uid]?.items[...])
+    recordingVisits(indexes.byOwner[uid]?.items[...])
   }
 
   /// Returns the objects of a namespaced kind that match a selector and have no controller.
-  public func uncontrolled(
+  public func objectsWithoutController(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
     let prefix = Bytes("/registry/\(kind.directory)/\(namespace)/")
-    let all = indexes.uncontrolledByKind[kind]?.range(withPrefix: prefix) ?? []
+    let all = indexes.uncontrolledByKind[kind]?.objects(withPrefix: prefix) ?? []
     // Most namespaces have few uncontrolled objects, while a selector may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
-      return counted(all).filter { selector.matches($0.meta.labels) }
+      return recordingVisits(all).filter { selector.matches($0.meta.labels) }
     }
     return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
   /// Returns the Pods that are bound to a node, or the unscheduled Pods for an empty name.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    counted(indexes.podsByNode[node]?.items[...])
+    recordingVisits(indexes.podsByNode[node]?.items[...])
   }
 
   /// Returns the Pods that the Job with this uid still tracks. Finished Pods that are already
   /// counted are excluded, so that a Job's cost does not grow with its history.
   public func pods(trackedBy job: String) -> ArraySlice<StoredObject> {
-    counted(indexes.podsByJob[job]?.items[...])
+    recordingVisits(indexes.podsByJob[job]?.items[...])
   }
 
   /// Returns all entries under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    counted(indexes.entriesByNode[node]?.items[...])
+    recordingVisits(indexes.entriesByNode[node]?.items[...])
   }
 
   public func members(of group: ObjectGroup) -> ArraySlice<StoredObject> {
     precondition(isFullyIndexed || group.isServiceGroup, "the view does not have this group")
-    return counted(indexes.byGroup[group]?.items[...])
+    return recordingVisits(indexes.byGroup[group]?.items[...])
   }
 
   /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
-  public func first(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
+  public func firstMembers(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
     -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
-    return first(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
+    return firstObjects(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }
 
   /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
   /// wrapping around at the end.
-  public func sample(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
+  public func sampleMembers(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
     let all = indexes.byGroup[group]?.items ?? []
-    countVisits(min(limit, all.count))
+    addToVisitCount(min(limit, all.count))
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
   /// Returns whether any object of a kind matches. Stops at the first match.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
-    !first(1, among: slice(of: kind, in: nil), where: matches).isEmpty
+    !firstObjects(1, among: slice(of: kind, in: nil), where: matches).isEmpty
   }
 
-  private func first(
+  private func firstObjects(
     _ limit: Int, among objects: ArraySlice<StoredObject>, where matches: (StoredObject) -> Bool
   ) -> [StoredObject] {
     var found: [StoredObject] = []
     for object in objects {
       guard found.count < limit else { break }
-      countVisits(1)
+      addToVisitCount(1)
       if matches(object) { found.append(object) }
     }
     return found
@@ -218,12 +218,12 @@ public struct ClusterView: Sendable {
   /// Returns the Events for objects with this name. May include a few other Events.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
-    return byCollection[.objects(.event)]?.range(withPrefix: StoreKey.object(first).bytes) ?? []
+    return byCollection[.objects(.event)]?.objects(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
   /// Returns the records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
-    byCollection[.network]?.range(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
+    byCollection[.network]?.objects(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
   }
 
   /// Returns when a node's Lease was last renewed, or nil if it has none. Uses the local time at
@@ -252,7 +252,7 @@ public struct ClusterView: Sendable {
       putIntoIndexes(object, bytes, key, replacing: old)
       indexLabels(from: old, to: object, key)
       admission.update(key, object)
-      if key.kind == .customResourceDefinition { types.update(key.name, object) }
+      if key.kind == .customResourceDefinition { types.updateDefinition(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
@@ -352,12 +352,12 @@ public struct ClusterView: Sendable {
   private mutating func indexGroups(from old: StoredObject?, to new: StoredObject?) {
     guard isFullyIndexed || (new ?? old)?.objectKey?.kind == .service else { return }
     if let old {
-      for group in ObjectGroup.all(of: old) {
+      for group in ObjectGroup.groups(of: old) {
         Self.remove(old.keyBytes, from: &indexes.byGroup, group)
       }
     }
     guard let new else { return }
-    for group in ObjectGroup.all(of: new) {
+    for group in ObjectGroup.groups(of: new) {
       indexes.byGroup[group, default: SortedObjects()].put(new)
     }
   }
@@ -370,7 +370,7 @@ public struct ClusterView: Sendable {
     case .object(let key):
       indexLabels(from: old, to: nil, key)
       admission.update(key, nil)
-      if key.kind == .customResourceDefinition { types.update(key.name, nil) }
+      if key.kind == .customResourceDefinition { types.updateDefinition(key.name, nil) }
       let relations = old.indexFields
       if key.kind == .lease, key.namespace == Self.nodeLeaseNamespace {
         leaseRenewalTimes[key.name] = nil

@@ -20,7 +20,7 @@ public struct CrashRecord: Equatable, Sendable {
 }
 
 extension CrashContext {
-  public func set(reconciler: String, key: String, revision: Int64) {
+  public func setCurrentWork(reconciler: String, key: String, revision: Int64) {
     set("reconciler", reconciler, "revision", String(revision), "key", key)
   }
 }

@@ -4,7 +4,7 @@ import Objects
 
 /// The reason why the cluster terminates a healthy pod, as stored in its `DisruptionTarget`
 /// condition.
-public struct Disruption: Hashable, Sendable {
+public struct PodDisruptionReason: Hashable, Sendable {
   public let reason: String
   public let message: String
 
@@ -20,7 +20,7 @@ public struct Disruption: Hashable, Sendable {
       "lastTransitionTime": .string(now.rfc3339), "reason": .string(reason),
       "message": .string(message),
     ]
-    pod.edit("status") { status in
+    pod.editMember("status") { status in
       let others = (status["conditions"]?.array ?? []).filter { $0["type"] != condition["type"] }
       status["conditions"] = .array(others + [condition])
     }

@@ -5,7 +5,7 @@ public import Objects
 
 /// A write that a reconciler or a CLI command requests. `ObjectRegistry` converts intents to store
 /// writes, and is the only writer of API objects.
-public enum Intent: Hashable, Sendable {
+public enum WriteIntent: Hashable, Sendable {
   /// Creates an object, which must have `metadata.name` or `metadata.generateName`. The registry
   /// sets the uid, the creation time and the defaults.
   case create(Kind, JSONObject)
@@ -63,7 +63,7 @@ public struct DeleteOptions: Hashable, Sendable {
   public var propagation: Propagation?
   /// The `DisruptionTarget` condition to set on a pod in the same write. Not available to API
   /// clients.
-  public var disruption: Disruption?
+  public var disruption: PodDisruptionReason?
   /// A reconciler's own finalizer to remove in the same write. Not available to API clients.
   public var finalizerToRemove: String?
 

@@ -10,17 +10,17 @@ public enum ObjectNames {
 
   /// Returns `base`, truncated if necessary, plus five random characters (apiserver
   /// names.SimpleNameGenerator).
-  public static func generated(_ base: String, _ random: inout PRNG) -> String {
+  public static func generateName(_ base: String, _ random: inout PRNG) -> String {
     var name = String(decoding: base.utf8.prefix(baseMax), as: UTF8.self)
-    for _ in 0..<suffixLength { name.append(alphabet[random.below(alphabet.count)]) }
+    for _ in 0..<suffixLength { name.append(alphabet[random.randomBelow(alphabet.count)]) }
     return name
   }
 
   /// Returns a random UUID string (RFC 9562 version 4).
-  public static func uid(_ random: inout PRNG) -> String {
+  public static func generateUID(_ random: inout PRNG) -> String {
     let high = random.next() & 0xFFFF_FFFF_FFFF_0FFF | 0x4000
     let low = random.next() & 0x3FFF_FFFF_FFFF_FFFF | 0x8000_0000_0000_0000
-    let digits = Array((Hex.digits(high) + Hex.digits(low)).utf8)
+    let digits = Array((Hex.zeroPadded(high) + Hex.zeroPadded(low)).utf8)
     var text: [UInt8] = []
     text.reserveCapacity(36)
     for (index, digit) in digits.enumerated() {
@@ -31,8 +31,8 @@ public enum ObjectNames {
   }
 
   /// Returns an Event name, `<object>.<16 hexadecimal digits>`, within the limit of 253 characters.
-  public static func event(of object: String, _ random: inout PRNG) -> String {
-    eventPrefix(of: object) + Hex.digits(random.next())
+  public static func generateEventName(of object: String, _ random: inout PRNG) -> String {
+    eventPrefix(of: object) + Hex.zeroPadded(random.next())
   }
 
   /// Returns the name prefix shared by all Events for objects with this name.

@@ -84,7 +84,7 @@ public struct ObjectTransaction: Hashable, Sendable {
   }
 
   public mutating func put(_ key: ObjectKey, _ json: JSONObject) {
-    let json = key.kind.custom?.stored(json) ?? json
+    let json = key.kind.custom?.storedForm(json) ?? json
     let (storeKey, value) = (StoreKey.object(key), json.bytes)
     // An Event expires one hour after its last update.
     writes.append(

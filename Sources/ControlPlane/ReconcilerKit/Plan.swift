@@ -2,10 +2,10 @@ public import Base
 public import Objects
 
 /// The result of one reconciliation: the writes to make, and when to reconcile the key again.
-public struct Plan: Equatable, Sendable {
+public struct ReconcilePlan: Equatable, Sendable {
   /// Each step becomes one store Txn, and must leave the cluster in a valid state.
   public var steps: [Step]
-  public var order: Order
+  public var order: StepOrder
   /// The delay after which the key is reconciled again. If nil, only a change triggers it.
   public var requeueAfter: Duration?
   /// The key is reconciled again once all collections of the view are synced to this revision.
@@ -18,38 +18,38 @@ public struct Plan: Equatable, Sendable {
   /// `PlanContext.externalCallOutcome`.
   public var externalCall: ExternalCall?
 
-  public enum Order: Hashable, Sendable {
+  public enum StepOrder: Hashable, Sendable {
     /// Each step starts after the previous one is committed.
     case sequential
     /// The steps do not depend on each other, and may be in flight concurrently.
     case independent
   }
 
-  public init(_ steps: [Step] = [], order: Order = .sequential, requeueAfter: Duration? = nil) {
+  public init(_ steps: [Step] = [], order: StepOrder = .sequential, requeueAfter: Duration? = nil) {
     self.steps = steps
     self.order = order
     self.requeueAfter = requeueAfter
   }
 
-  public static let nothing = Plan()
+  public static let nothing = ReconcilePlan()
 
   /// Returns a plan that only waits until the view is synced to a revision.
-  public static func waiting(for revision: Int64) -> Plan {
-    var plan = Plan()
+  public static func waiting(for revision: Int64) -> ReconcilePlan {
+    var plan = ReconcilePlan()
     plan.awaitedRevision = revision
     return plan
   }
 
   /// Returns a plan that only requests the resource usage of pods.
-  public static func requestingUsage(_ request: UsageRequest) -> Plan {
-    var plan = Plan()
+  public static func requestingUsage(_ request: UsageRequest) -> ReconcilePlan {
+    var plan = ReconcilePlan()
     plan.usageRequest = request
     return plan
   }
 
   /// Returns a plan that only runs an external call. A key has at most one call in flight.
-  public static func running(_ externalCall: ExternalCall) -> Plan {
-    var plan = Plan()
+  public static func running(_ externalCall: ExternalCall) -> ReconcilePlan {
+    var plan = ReconcilePlan()
     plan.externalCall = externalCall
     return plan
   }
@@ -59,7 +59,7 @@ public struct Plan: Equatable, Sendable {
 /// collection, because a client that resumes a watch at a resourceVersion could miss the second
 /// one. The exception is quotas: all that admission charges are written with the object.
 public struct Step: Hashable, Sendable {
-  public var intents: [Intent]
+  public var intents: [WriteIntent]
   /// Preconditions for the step, in addition to those implied by the intents.
   public var guards: [Guard]
   /// An Event that is written in the same Txn, so it exists exactly if the change is committed.
@@ -68,7 +68,7 @@ public struct Step: Hashable, Sendable {
   /// `DelegatedStep`). Reconcilers leave it nil.
   @IndirectOptional public var admittedTransaction: ObjectTransaction?
 
-  public init(_ intents: [Intent], guards: [Guard] = [], event: PlannedEvent? = nil) {
+  public init(_ intents: [WriteIntent], guards: [Guard] = [], event: PlannedEvent? = nil) {
     self.intents = intents
     self.guards = guards
     self.event = event

@@ -24,7 +24,7 @@ public protocol Reconciler: Sendable {
   /// name.
   var fieldManager: String { get }
   /// The collections that the reconciler watches and reads.
-  var collections: [Collection] { get }
+  var collections: [KeyCollection] { get }
   /// Returns the keys to reconcile after an object was added (`old` is nil), updated or deleted
   /// (`new` is nil). Both versions are passed, because each may refer to different objects. `view`
   /// already includes the change.
@@ -38,12 +38,12 @@ public protocol Reconciler: Sendable {
   func makeIndex(of view: ClusterView) -> (any ViewIndex)?
   /// Returns the writes that move `key` toward its desired state, or `.nothing` if it is up to
   /// date.
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
   /// Returns the writes, such as an Event or a condition, that show users why the registry rejected
   /// a step of the key's plan. The key is retried after a delay.
   func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan
+  ) -> ReconcilePlan
 }
 
 extension Reconciler {
@@ -61,7 +61,7 @@ extension Reconciler {
   /// By default, a rejection is not reported on any object.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan { .nothing }
+  ) -> ReconcilePlan { .nothing }
 }
 
 /// An item in a reconciler's work queue: it identifies what to reconcile.

@@ -21,7 +21,7 @@ public indirect enum Rejection: Error, Hashable, Sendable {
   /// 500 without a reason, for cases in which Kubernetes' registry returns a plain error.
   case failed(String)
   /// A webhook or policy denied the write, with its own status code.
-  case denied(Denial)
+  case denied(AdmissionDenial)
   /// The decision requires the responses to these calls. Only occurs in an API server.
   case awaitsWebhooks([WebhookCall])
   /// The decision requires this object to be converted. Only occurs in an API server.
@@ -68,7 +68,7 @@ extension Rejection {
   public var message: String {
     switch self {
     case .invalid(let kind, let name, let errors):
-      return "\(Self.qualified(kind.name, kind)) \"\(name)\" is invalid: \(Self.joined(errors))"
+      return "\(Self.groupQualifiedName(kind.name, kind)) \"\(name)\" is invalid: \(Self.aggregateMessage(errors))"
     case .badRequest(let text), .failed(let text): return text
     case .denied(let denial): return denial.message
     case .awaitsWebhooks(let calls):
@@ -76,28 +76,28 @@ extension Rejection {
     case .awaitsConversion(let call): return "not yet converted to \(call.version.apiVersion)"
     case .needsAPIServer(let subject): return "only an API server can evaluate \(subject)"
     case .forbidden(let kind, let name, let reason):
-      return "\(Self.resource(kind)) \"\(name)\" is forbidden: \(reason)"
+      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: \(reason)"
     case .namespaceTerminating(let kind, let name, let namespace):
-      return "\(Self.resource(kind)) \"\(name)\" is forbidden: unable to create new content in "
+      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: unable to create new content in "
         + "namespace \(namespace) because it is being terminated"
-    case .notFound(let kind, let name): return "\(Self.resource(kind)) \"\(name)\" not found"
+    case .notFound(let kind, let name): return "\(Self.qualifiedResourceName(kind)) \"\(name)\" not found"
     case .alreadyExists(let kind, let name):
-      return "\(Self.resource(kind)) \"\(name)\" already exists"
+      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
     case .beingDeleted(let kind, let name):
-      return "object is being deleted: \(Self.resource(kind)) \"\(name)\" already exists"
+      return "object is being deleted: \(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
     case .conflict(let kind, let name, let reason):
-      return "Operation cannot be fulfilled on \(Self.resource(kind)) \"\(name)\": \(reason)"
+      return "Operation cannot be fulfilled on \(Self.qualifiedResourceName(kind)) \"\(name)\": \(reason)"
     }
   }
 
-  private static func resource(_ kind: Kind) -> String { qualified(kind.plural, kind) }
+  private static func qualifiedResourceName(_ kind: Kind) -> String { groupQualifiedName(kind.plural, kind) }
 
-  private static func qualified(_ name: String, _ kind: Kind) -> String {
+  private static func groupQualifiedName(_ name: String, _ kind: Kind) -> String {
     kind.group.isEmpty ? name : "\(name).\(kind.group)"
   }
 
   /// Joins the distinct errors, in brackets if there are several (field.ErrorList.ToAggregate).
-  private static func joined(_ errors: [FieldError]) -> String {
+  private static func aggregateMessage(_ errors: [FieldError]) -> String {
     var seen: Set<String> = []
     let texts = errors.map(\.description).filter { seen.insert($0).inserted }
     return texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"

@@ -37,44 +37,44 @@ public final class ComponentMetrics: Sendable {
     return registry.render()
   }
 
-  private func read(_ value: (Snapshot) -> Double) -> Double { latest.withLock { value($0) } }
+  private func readLatestValue(_ value: (Snapshot) -> Double) -> Double { latest.withLock { value($0) } }
 
   private func addStoreMetrics() {
-    registry.computedGauge(
+    registry.addComputedGauge(
       "keelson_store_revision", help: "Latest revision seen in a response from the store."
-    ) { [unowned self] in read { Double($0.status.storeRevision) } }
-    registry.computedGauge(
+    ) { [unowned self] in readLatestValue { Double($0.status.storeRevision) } }
+    registry.addComputedGauge(
       "keelson_component_unreadable_keys",
       help: "Watched store keys whose values cannot be decoded."
-    ) { [unowned self] in read { Double($0.status.unreadableKeys) } }
-    registry.computedGauge(
+    ) { [unowned self] in readLatestValue { Double($0.status.unreadableKeys) } }
+    registry.addComputedGauge(
       "keelson_component_quarantined_keys",
       help: "Store keys that are skipped because processing them crashed a reconciler twice."
-    ) { [unowned self] in read { Double($0.status.quarantinedKeys) } }
+    ) { [unowned self] in readLatestValue { Double($0.status.quarantinedKeys) } }
   }
 
   private func addQueueMetrics(_ index: Int, _ reconciler: ReconcilerStatus) {
     let labels: MetricsRegistry.Labels = ["name": reconciler.name]
-    registry.computedGauge(
+    registry.addComputedGauge(
       "workqueue_depth", help: "Current depth of workqueue", labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[index].queueDepth) } }
-    registry.computedCounter(
+    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].queueDepth) } }
+    registry.addComputedCounter(
       "workqueue_adds_total", help: "Total number of adds handled by workqueue", labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[index].counters.adds) } }
-    registry.computedCounter(
+    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].counters.adds) } }
+    registry.addComputedCounter(
       "workqueue_retries_total", help: "Total number of retries handled by workqueue",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[index].counters.retries) } }
-    registry.computedGauge(
+    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].counters.retries) } }
+    registry.addComputedGauge(
       "keelson_reconciler_acting",
       help: "1 if this replica of the reconciler is active, 0 if it is on standby", labels: labels
-    ) { [unowned self] in read { $0.status.reconcilers[index].isActive ? 1 : 0 } }
+    ) { [unowned self] in readLatestValue { $0.status.reconcilers[index].isActive ? 1 : 0 } }
     guard reconciler.electsLeader else { return }
-    registry.computedGauge(
+    registry.addComputedGauge(
       "leader_election_master_status",
       help: "Gauge of if the reporting system is master of the relevant lease, "
         + "0 indicates backup, 1 indicates master.", labels: labels
-    ) { [unowned self] in read { $0.status.reconcilers[index].isLeading ? 1 : 0 } }
+    ) { [unowned self] in readLatestValue { $0.status.reconcilers[index].isLeading ? 1 : 0 } }
   }
 
   private func addCommitMetrics(_ index: Int, _ name: String) {
@@ -102,44 +102,44 @@ public final class ComponentMetrics: Sendable {
       ("keelson_rejections_total", "Writes rejected by validation or admission", { $0.rejections }),
     ]
     for counter in counters {
-      registry.computedCounter(counter.name, help: counter.help, labels: ["name": name]) {
+      registry.addComputedCounter(counter.name, help: counter.help, labels: ["name": name]) {
         [unowned self] in
-        read { Double(counter.value($0.status.reconcilers[index].counters)) }
+        readLatestValue { Double(counter.value($0.status.reconcilers[index].counters)) }
       }
     }
   }
 
   private func addInformerMetrics(_ index: Int, _ collection: String) {
     let labels: MetricsRegistry.Labels = ["collection": collection]
-    registry.computedGauge(
+    registry.addComputedGauge(
       "keelson_informer_revision", help: "Store revision up to which the informer is synced",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[index].revision) } }
-    registry.computedGauge(
+    ) { [unowned self] in readLatestValue { Double($0.status.informers[index].revision) } }
+    registry.addComputedGauge(
       "keelson_informer_lag_revisions",
       help: "Latest store revision known to this process minus the revision of this informer",
       labels: labels
     ) { [unowned self] in
-      read { latest in
+      readLatestValue { latest in
         let informer = latest.status.informers[index]
         return informer.isWatched ? Double(latest.status.storeRevision - informer.revision) : 0
       }
     }
-    registry.computedGauge(
+    registry.addComputedGauge(
       "keelson_informer_silence_seconds", help: "Seconds since the last message from the store",
       labels: labels
     ) { [unowned self] in
-      read { latest in
+      readLatestValue { latest in
         guard let lastMessage = latest.status.informers[index].lastMessageTime else { return .nan }
         return Double((latest.now - lastMessage).nanoseconds) / 1e9
       }
     }
-    registry.computedGauge(
+    registry.addComputedGauge(
       "keelson_informer_objects", help: "Number of objects in the informer's cache", labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[index].objects) } }
-    registry.computedCounter(
+    ) { [unowned self] in readLatestValue { Double($0.status.informers[index].objects) } }
+    registry.addComputedCounter(
       "keelson_informer_lists_total", help: "Full list requests, including the one at startup",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[index].lists) } }
+    ) { [unowned self] in readLatestValue { Double($0.status.informers[index].lists) } }
   }
 }

@@ -12,7 +12,7 @@ public import StoreClient
 public final class ComponentProcess {
   private let logger: Logger
   private let host: CoreHost<ControlComponent>
-  private let caller: StoreCaller
+  private let caller: StoreEffectExecutor
   private let leaseFile: LeaseFile?
   private let usage: UsageClient?
   private let delegation: DelegationClient?
@@ -46,7 +46,7 @@ public final class ComponentProcess {
     crashContext.reportCrashes(appendingTo: leaseFile?.crashLog.path)
     if let leaseFile {
       do throws(Errno) {
-        configuration.crashes = try leaseFile.crashLog.read()
+        configuration.crashes = try leaseFile.crashLog.readRecords()
         try crashContext.abortStalledWork(afterSeconds: Self.keySecondsMax)
       } catch {
         logger.warn(
@@ -57,7 +57,7 @@ public final class ComponentProcess {
     let host = CoreHost(ControlComponent(configuration), on: loop)
     self.host = host
     metrics = ComponentMetrics(host.core.status)
-    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    caller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
     host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
     host.setEffectHandler { [weak self] in self?.perform($0) }
   }
@@ -92,8 +92,8 @@ public final class ComponentProcess {
     case .requestUsage(let ticket, let request): requestUsage(request, ticket)
     case .runExternalCall(let ticket, let call):
       runExternalCall(call) { [host] in host.enqueue(.externalCallFinished(ticket, $0)) }
-    case .delegate(let ticket, let step): delegate(step, ticket)
-    case .wake(let due): host.wake(at: due)
+    case .delegate(let ticket, let step): requestAdmission(step, ticket)
+    case .wake(let due): host.scheduleTick(at: due)
     case .note(let entry):
       logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
     case .stopped:
@@ -105,7 +105,7 @@ public final class ComponentProcess {
     }
   }
 
-  private func requestUsage(_ request: UsageRequest, _ ticket: PlanTicket) {
+  private func requestUsage(_ request: UsageRequest, _ ticket: WaitingPlanTicket) {
     guard let usage else {
       let reason = "no API server is configured; start the controller manager with --master"
       return host.enqueue(.usage(ticket, .failed(reason: reason)))
@@ -113,7 +113,7 @@ public final class ComponentProcess {
     usage.fetchUsage(request) { [host] in host.enqueue(.usage(ticket, $0)) }
   }
 
-  private func delegate(_ step: DelegatedStep, _ ticket: DelegationTicket) {
+  private func requestAdmission(_ step: DelegatedStep, _ ticket: DelegationTicket) {
     guard let delegation else {
       let reason = "a webhook or an admission policy requires an API server; set --master"
       return host.enqueue(.admitted(ticket, .rejected(.failed(reason))))

@@ -9,7 +9,7 @@ struct CrashLog {
 
   /// Returns the recorded crashes, oldest first. A log that is older than the executable is
   /// emptied, because an upgrade may have fixed their cause.
-  func read() throws(Errno) -> [CrashRecord] {
+  func readRecords() throws(Errno) -> [CrashRecord] {
     guard Files.exists(path) else { return [] }
     let built = try Files.status("/proc/self/exe").modifiedNanoseconds
     guard try Files.status(path).modifiedNanoseconds >= built else {

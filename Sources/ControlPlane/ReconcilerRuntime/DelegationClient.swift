@@ -24,7 +24,7 @@ public final class DelegationClient {
 
   /// `completion` is called once, asynchronously. If a server fails, the step is sent to the next
   /// one, which is safe because admission writes nothing.
-  public func admit(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
+  public func admit(_ step: DelegatedStep, completion: @escaping (DelegatedStep.AdmissionOutcome) -> Void) {
     var request = HTTPClient.Request("POST", DelegatedStep.path)
     request.fields = ["content-type": "application/json", "user-agent": "keelson"]
     request.body = step.body
@@ -35,7 +35,7 @@ public final class DelegationClient {
 
   private func send(
     _ request: HTTPClient.Request, to untried: ArraySlice<Endpoint>,
-    completion: @escaping (DelegatedStep.Outcome) -> Void
+    completion: @escaping (DelegatedStep.AdmissionOutcome) -> Void
   ) {
     guard let server = untried.first else { preconditionFailure("a server is left") }
     let isLast = untried.count == 1

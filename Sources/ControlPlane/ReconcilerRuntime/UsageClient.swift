@@ -27,18 +27,18 @@ public final class UsageClient {
   /// `completion` is called once, asynchronously.
   func fetchUsage(_ query: UsageRequest, completion: @escaping (UsageResponse.Outcome) -> Void) {
     waiting.append((query, completion))
-    sendNext()
+    sendNextRequest()
   }
 
-  private func sendNext() {
+  private func sendNextRequest() {
     guard let client = idle.last, let (query, completion) = waiting.popFirst() else { return }
     idle.removeLast()
     let usage =
       "/apis/metrics.k8s.io/v1beta1/namespaces/\(query.namespace)/pods"
       + "?labelSelector=\(PercentEncoding.encoded(query.selector.description))"
-    fetch(([usage] + query.paths)[...], by: client, into: [:]) { [self] documents in
+    fetchDocuments(([usage] + query.paths)[...], by: client, into: [:]) { [self] documents in
       idle.append(client)
-      sendNext()
+      sendNextRequest()
       let list = documents[usage]
       guard list?["items"]?.array != nil || !query.paths.isEmpty else {
         return completion(.failed(reason: list?["message"]?.string ?? "the response has no items"))
@@ -48,21 +48,21 @@ public final class UsageClient {
     }
   }
 
-  private func fetch(
+  private func fetchDocuments(
     _ paths: ArraySlice<String>, by client: HTTPClient, into documents: [String: JSONValue],
     completion: @escaping ([String: JSONValue]) -> Void
   ) {
     guard let path = paths.first else { return completion(documents) }
     let request = HTTPClient.Request("GET", path, fields: ["accept": "application/json"])
     client.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [self] result in
-      fetch(
+      fetchDocuments(
         paths.dropFirst(), by: client,
-        into: documents.merging([path: Self.document(result)]) { $1 }, completion: completion)
+        into: documents.merging([path: Self.responseDocument(result)]) { $1 }, completion: completion)
     }
   }
 
   /// Returns the response body, or an object whose `message` describes the failure.
-  private static func document(_ result: HTTPClient.Outcome) -> JSONValue {
+  private static func responseDocument(_ result: HTTPClient.Outcome) -> JSONValue {
     switch result {
     case .failure(let error): return ["message": .string("no API server is responding: \(error)")]
     case .success(let response):

@@ -15,7 +15,7 @@ public struct CertificateRolesMerge {
   /// Returns this version's roles if the current ones are unmodified. Otherwise returns the current
   /// roles, plus the missing roles and the permissions that are new in this version. Permissions
   /// that an administrator removed stay removed.
-  public func roles(replacing current: [JSONValue]) -> [JSONValue] {
+  public func mergedRoles(replacing current: [JSONValue]) -> [JSONValue] {
     if current == previousDefaults { return defaults }
     let names = Set(current.compactMap { $0["name"]?.string })
     return current.map(addingNewPermissions)
@@ -23,11 +23,11 @@ public struct CertificateRolesMerge {
   }
 
   private func addingNewPermissions(_ role: JSONValue) -> JSONValue {
-    func permissions(_ roles: [JSONValue]) -> [JSONValue]? {
+    func rolePermissions(_ roles: [JSONValue]) -> [JSONValue]? {
       roles.first { $0["name"] == role["name"] }.map { $0["permissions"]?.array ?? [] }
     }
-    guard var object = role.object, let desired = permissions(defaults),
-      let before = permissions(previousDefaults)
+    guard var object = role.object, let desired = rolePermissions(defaults),
+      let before = rolePermissions(previousDefaults)
     else { return role }
     let current = object["permissions"]?.array ?? []
     let new = desired.filter { !before.contains($0) && !current.contains($0) }

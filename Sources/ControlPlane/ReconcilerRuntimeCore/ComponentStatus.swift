@@ -49,7 +49,7 @@ public struct ReconcilerStatus: Equatable, Sendable {
 }
 
 public struct InformerStatus: Equatable, Sendable {
-  public var collection: Collection
+  public var collection: KeyCollection
   /// False while a cold standby does not watch the collection.
   public var isWatched: Bool
   public var hasSynced: Bool

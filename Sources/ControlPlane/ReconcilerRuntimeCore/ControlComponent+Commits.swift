@@ -11,16 +11,16 @@ struct InFlightCommit: Hashable, Sendable {
   let term: UInt64
   let key: WorkKey
   /// The election key that the transaction compares, or nil without leader election.
-  let fence: Fence?
+  let fence: LeaderFence?
   /// For each write, the index of the informer that watches its key, if any.
   let writtenInformers: [Int?]
   let comparedKeys: [Bytes]
-  let ticket: WritePipeline.Ticket
+  let ticket: WritePipeline.TransactionTicket
   let sentAt: Instant
 }
 
 /// The lease and create revision of the leader's election key. Every write compares them.
-struct Fence: Hashable, Sendable {
+struct LeaderFence: Hashable, Sendable {
   let lease: Int64
   let created: Int64
 }
@@ -42,7 +42,7 @@ extension ControlComponent {
     /// Each pod of a large workload queues the workload's key, and each plan visits all its pods. A
     /// proportional pause keeps the cost per second of such a key constant, so the total is linear
     /// in the number of pods.
-    static func pause(afterVisiting objects: Int) -> Duration {
+    static func pauseDuration(afterVisiting objects: Int) -> Duration {
       objects < 200 ? .zero : min(.microseconds(objects * 50), .seconds(1))
     }
 
@@ -51,7 +51,7 @@ extension ControlComponent {
     /// A new pod takes about ten writes and watch events to become ready, so a busy cluster skips
     /// the statuses in between. The pause is short if few keys are active, because it would then
     /// only delay their next step.
-    static func pause(afterWriteOf duration: Duration, activeKeys: Int) -> Duration {
+    static func pauseDuration(afterWriteOf duration: Duration, activeKeys: Int) -> Duration {
       min(duration * 10, .milliseconds(10 * activeKeys), .seconds(1))
     }
   }
@@ -59,9 +59,9 @@ extension ControlComponent {
   mutating func runPlans() {
     var remaining = Limits.plansPerStepMax
     for index in runners.indices {
-      let unsent = runners[index].drainUnsent()
+      let unsent = runners[index].drainKeysWithUnsentSteps()
       guard !unsent.isEmpty else { continue }
-      for key in unsent { send(index, key) }
+      for key in unsent { sendReadySteps(index, key) }
       runners[index].unsent = unsent.filter { runners[index][run: $0]?.steps.isEmpty == false }
     }
     // Reconcilers run round-robin, and each round is completed, so that none is starved.
@@ -72,14 +72,14 @@ extension ControlComponent {
         guard let key = runners[index].dequeueKey(commitsMax: configuration.commitsMax) else {
           continue
         }
-        remaining -= 1 + plan(index, key) / Limits.writesPerPlan
+        remaining -= 1 + reconcileAndStartPlan(index, key) / Limits.writesPerPlan
         isIdle = false
       }
     }
   }
 
   /// Reconciles a key, starts sending the plan, and returns its number of steps.
-  private mutating func plan(_ index: Int, _ key: WorkKey) -> Int {
+  private mutating func reconcileAndStartPlan(_ index: Int, _ key: WorkKey) -> Int {
     var context = PlanContext(now: now.wall, random: random.fork())
     context.manager = runners[index].fieldManager
     if let keyState = runners[index].keyStates[key] {
@@ -91,14 +91,14 @@ extension ControlComponent {
     view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved out, so that the reconciler mutates it without a copy.
     context.index = runners[index].viewIndex.take()
-    visitCount.with { $0 = 0 }
+    visitCount.withLock { $0 = 0 }
     let plan = reconcile(index, key, context: &context)
     runners[index].viewIndex = context.index.take()
     runners[index].counters.plans += 1
     if let usageRequest = plan.usageRequest { requestUsage(usageRequest, for: key, of: index) }
     if let externalCall = plan.externalCall { startExternalCall(externalCall, for: key, of: index) }
-    var run = PlanRun(plan, context: context)
-    run.pause = Limits.pause(afterVisiting: visitCount.with { $0 })
+    var run = PlanExecution(plan, context: context)
+    run.pause = Limits.pauseDuration(afterVisiting: visitCount.withLock { $0 })
     if let awaited = plan.awaitedRevision, awaited > view.syncedRevision {
       run.shouldRequeue = true
       for informer in runners[index].informers where informers[informer].revision < awaited {
@@ -107,35 +107,35 @@ extension ControlComponent {
       }
     }
     runners[index][run: key] = run
-    send(index, key)
+    sendReadySteps(index, key)
     if runners[index][run: key]?.steps.isEmpty == false { runners[index].unsent.append(key) }
     return plan.steps.count
   }
 
-  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> Plan
+  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> ReconcilePlan
   {
-    if isQuarantined(key, in: index) { return Plan(requeueAfter: Quarantine.retryDelay) }
+    if isQuarantined(key, in: index) { return ReconcilePlan(requeueAfter: KeyQuarantine.retryDelay) }
     // The reconciler would clean up as if the object had been deleted.
     if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
-    beginProcessing(key, in: index)
+    recordCrashAttribution(key, in: index)
     return runners[index].reconciler.reconcile(key, in: view, context: &context)
   }
 
   /// Sends the steps of a plan that may be sent now, and finishes the plan if none are left.
-  private mutating func send(_ index: Int, _ key: WorkKey) {
+  private mutating func sendReadySteps(_ index: Int, _ key: WorkKey) {
     while runners[index].inFlight < configuration.commitsMax, var run = runners[index][run: key],
       run.maySend, let step = run.steps.first
     {
       var lease: Int64 = 0
       if step.event != nil {
-        guard let leaseID = eventLease.use(now: now.instant) else { return requestEventLease() }
+        guard let leaseID = eventLease.takeLeaseID(now: now.instant) else { return requestEventLease() }
         lease = leaseID
       }
       run.steps.removeFirst()
       if case .bind(let pod, _)? = step.intents.first {
-        beginProcessing(.key(pod.key), in: index)
+        recordCrashAttribution(.key(pod.key), in: index)
       } else {
-        beginProcessing(key, in: index)
+        recordCrashAttribution(key, in: index)
       }
       do throws(Rejection) {
         let transaction = try buildTransaction(step, &run, of: index)
@@ -144,24 +144,24 @@ extension ControlComponent {
       } catch {
         if case .needsAPIServer = error {
           runners[index][run: key] = run
-          delegate(step, for: key, of: index)
+          delegateAdmission(step, for: key, of: index)
         } else {
-          reject(error, in: &run, of: index)
+          recordRejection(error, in: &run, of: index)
           runners[index][run: key] = run
         }
       }
     }
-    if reportRejection(index, key) { return send(index, key) }
-    finishIfDone(index, key)
+    if reportRejection(index, key) { return sendReadySteps(index, key) }
+    finishPlanIfDone(index, key)
   }
 
-  mutating func reject(_ rejection: Rejection, in run: inout PlanRun, of index: Int) {
+  mutating func recordRejection(_ rejection: Rejection, in run: inout PlanExecution, of index: Int) {
     runners[index].counters.rejections += 1
     // Only the first rejection of a plan is logged.
     if !run.hasFailed {
       log("write rejected", [["reconciler", runners[index].name], ["reason", "\(rejection)"]])
     }
-    run.fail(with: rejection)
+    run.recordStepFailure(with: rejection)
   }
 
   /// Lets the reconciler report a rejected step. Returns false if there is nothing to write.
@@ -170,17 +170,17 @@ extension ControlComponent {
       return false
     }
     view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
-    beginProcessing(key, in: index)
+    recordCrashAttribution(key, in: index)
     let plan = runners[index].reconciler.reportRejection(
       rejection, of: key, in: view, context: &run.context)
-    run.reportRejection(with: plan)
+    run.startRejectionReport(with: plan)
     runners[index][run: key] = run
     if !plan.steps.isEmpty { runners[index].unsent.append(key) }
     return !plan.steps.isEmpty
   }
 
   private func buildTransaction(
-    _ step: Step, _ run: inout PlanRun, of index: Int
+    _ step: Step, _ run: inout PlanExecution, of index: Int
   ) throws(Rejection) -> ObjectTransaction {
     let registry = runners[index].registry
     // Resets the admission warnings, which would otherwise accumulate unread during a long plan.
@@ -196,15 +196,15 @@ extension ControlComponent {
       transaction.compares += other.compares
       transaction.writes += other.writes
     }
-    try checkReadable(step, transaction)
+    try checkKeysAreReadable(step, transaction)
     return transaction
   }
 
   private mutating func commit(
     _ index: Int, _ key: WorkKey, _ transaction: ObjectTransaction, eventLease: Int64
   ) {
-    let fence = fence(of: index)
-    var request = request(index, transaction, fence: fence, eventLease: eventLease)
+    let fence = leaderFence(of: index)
+    var request = makeTxnRequest(index, transaction, fence: fence, eventLease: eventLease)
     let operations = max(request.compare.count, request.success.count)
     let bytes = request.encodedLength
     guard operations <= Limits.operationsMax, bytes <= Limits.requestBytesMax else {
@@ -214,52 +214,52 @@ extension ControlComponent {
           ["reconciler", runners[index].name], ["operations", "\(operations)"],
           ["bytes", "\(bytes)"],
         ])
-      if case .key(let key) = key, let object = view.source(of: key) {
-        warn(
+      if case .key(let key) = key, let object = view.sourceObjectKey(of: key) {
+        queueWarningEvent(
           about: object, "TransactionTooLarge",
           "The \(runners[index].name) reconciler needs over \(Limits.operationsMax) operations or "
             + "\(Limits.requestBytesMax) bytes in one transaction. Split the object or make it smaller."
         )
       }
       runners[index].counters.rejections += 1
-      runners[index][run: key]?.fail()
+      runners[index][run: key]?.recordStepFailure()
       return
     }
     runners[index].inFlight += 1
     runners[index][run: key]?.inFlight += 1
-    let ticket = pipeline.rebase(&request, of: transaction, in: view)
+    let ticket = pipeline.rebaseSharedUpdates(&request, of: transaction, in: view)
     let commit = InFlightCommit(
       reconciler: index, term: runners[index].term, key: key, fence: fence,
       writtenInformers: transaction.writes.map { informerOfCollection[$0.key.collection] },
       comparedKeys: transaction.compares.map(\.key), ticket: ticket, sentAt: now.instant)
-    call(.txn(request), for: .commit(commit))
+    sendStoreCall(.txn(request), for: .commit(commit))
   }
 
-  private func request(
-    _ index: Int, _ transaction: ObjectTransaction, fence: Fence?, eventLease: Int64
+  private func makeTxnRequest(
+    _ index: Int, _ transaction: ObjectTransaction, fence: LeaderFence?, eventLease: Int64
   ) -> TxnRequest {
     var request = TxnRequest()
     if let fence {
-      request.compare = compares(of: fence, runners[index].name)
+      request.compare = fenceCompares(of: fence, runners[index].name)
       request.failure = [ElectionKeys(runners[index].name).readCandidates]
     }
-    let plain = transaction.request(eventLease: eventLease)
+    let plain = transaction.txnRequest(eventLease: eventLease)
     request.compare += plain.compare
     request.success = plain.success
     request.client = runners[index].client
     return request
   }
 
-  private func fence(of index: Int) -> Fence? {
+  private func leaderFence(of index: Int) -> LeaderFence? {
     guard let election = runners[index].election else { return nil }
     guard let created = election.fence, let lease = session.id else {
       preconditionFailure("who writes leads")
     }
-    return Fence(lease: lease, created: created)
+    return LeaderFence(lease: lease, created: created)
   }
 
-  private func compares(of fence: Fence, _ name: String) -> [Compare] {
-    let compares = ElectionKeys(name).fence(lease: fence.lease, created: fence.created)
+  private func fenceCompares(of fence: LeaderFence, _ name: String) -> [Compare] {
+    let compares = ElectionKeys(name).leadershipCompares(lease: fence.lease, created: fence.created)
     if configuration.plantedBug.is(.noFence) { return [] }
     if configuration.plantedBug.is(.fenceWithoutRange) { return [compares[0]] }
     return compares
@@ -282,7 +282,7 @@ extension ControlComponent {
     case .txn(let response) where response.succeeded:
       awaitWrites(commit, response, in: &run)
       if runners[index].reconciler.batchesChanges {
-        let pause = Limits.pause(
+        let pause = Limits.pauseDuration(
           afterWriteOf: now.instant - commit.sentAt, activeKeys: runners[index].queue.count)
         run.pause = max(run.pause, pause)
       }
@@ -291,7 +291,7 @@ extension ControlComponent {
         return handleFenceFailure(index, created: fence.created)
       }
       if isStandby { lastStandbyConflict = now.instant }
-      run.fail()
+      run.recordStepFailure()
       // A conflict on a shared key is not caused by this plan, so it is retried without backoff.
       if commit.ticket.isShared { run.shouldRequeue = true }
       // Retry only after the informers have caught up with the store.
@@ -303,7 +303,7 @@ extension ControlComponent {
         requestCatchUp(informer, revision)
       }
     case .rejected(let status):
-      if status == .leaseNotFound { eventLease.lost() }
+      if status == .leaseNotFound { eventLease.discardLostLease() }
       log(
         "transaction rejected by the store",
         [["reconciler", runners[index].name], ["status", status.text]])
@@ -313,7 +313,7 @@ extension ControlComponent {
       run.abort()
     }
     runners[index][run: commit.key] = run
-    send(index, commit.key)
+    sendReadySteps(index, commit.key)
   }
 
   private mutating func updateCounters(_ result: StoreResult, isFenced: Bool, for index: Int) {
@@ -332,11 +332,11 @@ extension ControlComponent {
       return false
     }
     let election = ElectionKeys(runners[commit.reconciler].name)
-    return !election.fenceHeld(in: response, lease: fence.lease, created: fence.created)
+    return !election.wasLeader(in: response, lease: fence.lease, created: fence.created)
   }
 
   /// Delays the key's next plan until the informers have seen these writes.
-  private func awaitWrites(_ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanRun)
+  private func awaitWrites(_ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanExecution)
   {
     if configuration.plantedBug.is(.planBeforeOwnCommit) { return }
     let revision = response.header?.revision ?? 0
@@ -353,9 +353,9 @@ extension ControlComponent {
     }
   }
 
-  private mutating func finishIfDone(_ index: Int, _ key: WorkKey) {
+  private mutating func finishPlanIfDone(_ index: Int, _ key: WorkKey) {
     guard let run = runners[index][run: key], run.isFinished else { return }
-    beginProcessing(key, in: index)
+    recordCrashAttribution(key, in: index)
     runners[index][run: key] = nil
     if !run.hasFailed { runners[index].saveState(run.context, for: key) }
     // An informer may already have reached the revision.
@@ -371,14 +371,14 @@ extension ControlComponent {
 
   mutating func requestEventLease() {
     needsEventLease = true
-    if let grant = eventLease.grantRequest(now: now.instant) { call(grant, for: .eventLease) }
+    if let grant = eventLease.nextGrantCall(now: now.instant) { sendStoreCall(grant, for: .eventLease) }
   }
 
   mutating func handleEventLeaseGrant(_ result: StoreResult) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
-      return eventLease.grantFailed(now: now.instant, random: &random)
+      return eventLease.recordGrantFailure(now: now.instant, random: &random)
     }
-    eventLease.granted(response.id, now: now.instant)
+    eventLease.recordGrant(response.id, now: now.instant)
     needsEventLease = false
   }
 }

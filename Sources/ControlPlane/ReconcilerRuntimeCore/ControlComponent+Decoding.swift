@@ -18,34 +18,34 @@ extension ControlComponent {
     _ change: Informer.Change, at key: StoreKey
   ) -> (old: StoredObject?, new: StoredObject?) {
     guard let value = change.value else { return (view.remove(key), nil) }
-    configuration.crashContext?.set(
-      reconciler: Quarantine.informer, key: change.key.text, revision: value.modRevision)
-    guard let new = decode(value, at: key) else { return (view.remove(key), nil) }
+    configuration.crashContext?.setCurrentWork(
+      reconciler: KeyQuarantine.informer, key: change.key.text, revision: value.modRevision)
+    guard let new = decodeObject(value, at: key) else { return (view.remove(key), nil) }
     return (view.put(new, at: now.wall), new)
   }
 
-  private mutating func decode(_ value: KeyValue, at key: StoreKey) -> StoredObject? {
-    if quarantine.revision(of: .key(key), in: Quarantine.informer) == value.modRevision {
-      return substitute(
+  private mutating func decodeObject(_ value: KeyValue, at key: StoreKey) -> StoredObject? {
+    if quarantine.quarantinedRevision(of: .key(key), in: KeyQuarantine.informer) == value.modRevision {
+      return substituteForInvalidValue(
         for: value, at: key, because: "the process crashed twice while decoding this key")
     }
     guard key.reportingNode != nil else {
-      do throws(UndecodableObject) {
+      do throws(UndecodableObjectError) {
         return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
       } catch {
-        return substitute(for: value, at: key, because: error.explanation)
+        return substituteForInvalidValue(for: value, at: key, because: error.explanation)
       }
     }
-    do throws(ReportValidation.Failure) {
-      let report = try ReportValidation.decode(value.value, at: key, sharing: &subtrees)
+    do throws(NodeReportDecoder.Failure) {
+      let report = try NodeReportDecoder.decode(value.value, at: key, sharing: &subtrees)
       return StoredObject(value, at: key, json: report)
     } catch {
-      return substitute(for: value, at: key, because: error.reason)
+      return substituteForInvalidValue(for: value, at: key, because: error.reason)
     }
   }
 
   /// Reports an invalid value, and returns the object that reconcilers see instead, if any.
-  private mutating func substitute(
+  private mutating func substituteForInvalidValue(
     for value: KeyValue, at key: StoreKey, because cause: String
   ) -> StoredObject? {
     let reason = String(decoding: cause.utf8.prefix(300), as: UTF8.self)
@@ -57,7 +57,7 @@ extension ControlComponent {
       json["failure"] = .string("the node's status report is invalid: \(reason)")
       if view[key]?.json != json {
         log("ignoring an invalid status report from a node", fields)
-        warn(
+        queueWarningEvent(
           about: ObjectKey(.node, name: node), "InvalidNodeReport",
           "Ignoring the invalid status report in store key \(value.key.text): \(reason)")
       }
@@ -71,7 +71,7 @@ extension ControlComponent {
     if case .policy = key { return empty }
     view.unreadable[key] = empty
     if case .object(let object) = key, object.kind != .event {
-      warn(
+      queueWarningEvent(
         about: object, "UnreadableObject",
         "Cannot read store key \(value.key.text): \(reason). Restore or delete the key.")
     }
@@ -79,7 +79,7 @@ extension ControlComponent {
   }
 
   /// Rejects a step whose outcome depends on the content of an unreadable key.
-  func checkReadable(_ step: Step, _ transaction: ObjectTransaction) throws(Rejection) {
+  func checkKeysAreReadable(_ step: Step, _ transaction: ObjectTransaction) throws(Rejection) {
     guard !view.unreadable.isEmpty, !transaction.writes.isEmpty else { return }
     var needed = transaction.compares.compactMap { compare -> StoredObject? in
       guard let object = StoreKey(compare.key).flatMap({ view.unreadable[$0] }) else { return nil }
@@ -111,7 +111,7 @@ extension StoredObject {
   }
 }
 
-extension UndecodableObject {
+extension UndecodableObjectError {
   /// The reason as it appears in logs, events and API errors.
   public var explanation: String {
     switch self {

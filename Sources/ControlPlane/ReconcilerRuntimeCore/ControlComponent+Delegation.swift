@@ -12,7 +12,7 @@ public struct DelegationTicket: Hashable, Sendable {
 /// Sends steps to an API server for admission. Each counts as a Txn in flight, so a sequential plan
 /// waits for it. The admitted step becomes the plan's next step, and is committed like any other.
 extension ControlComponent {
-  mutating func delegate(_ step: Step, for key: WorkKey, of index: Int) {
+  mutating func delegateAdmission(_ step: Step, for key: WorkKey, of index: Int) {
     runners[index].inFlight += 1
     runners[index][run: key]?.inFlight += 1
     let ticket = DelegationTicket(
@@ -22,7 +22,7 @@ extension ControlComponent {
     emit(.delegate(ticket, delegated))
   }
 
-  mutating func handleAdmissionResult(_ ticket: DelegationTicket, _ outcome: DelegatedStep.Outcome)
+  mutating func handleAdmissionResult(_ ticket: DelegationTicket, _ outcome: DelegatedStep.AdmissionOutcome)
   {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term, var run = runners[index][run: key] else { return }
@@ -35,8 +35,8 @@ extension ControlComponent {
       run.steps.insert(step, at: run.steps.startIndex)
     case .outdated:
       runners[index].counters.conflicts += 1
-      run.fail()
-    case .rejected(let rejection): reject(rejection, in: &run, of: index)
+      run.recordStepFailure()
+    case .rejected(let rejection): recordRejection(rejection, in: &run, of: index)
     }
     runners[index][run: key] = run
     // At the end of this component step, `runPlans` sends the remaining steps or finishes the plan.

@@ -8,10 +8,10 @@ import ReconcilerKit
 extension ControlComponent {
   mutating func runElectionTimers() {
     guard runners.contains(where: \.electsLeader) else { return }
-    if let due = session.callDue(now: now.instant) {
+    if let due = session.nextDueCall(now: now.instant) {
       switch due {
-      case .leaseKeepAlive(let id): call(due, for: .leaseKeepAlive(id))
-      case .leaseGrant: call(due, for: .leaseGrant)
+      case .leaseKeepAlive(let id): sendStoreCall(due, for: .leaseKeepAlive(id))
+      case .leaseGrant: sendStoreCall(due, for: .leaseGrant)
       case .range, .txn, .leaseRevoke: preconditionFailure("a lease is granted and renewed")
       }
     }
@@ -30,10 +30,10 @@ extension ControlComponent {
 
   mutating func handleSessionGrant(_ result: StoreResult) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
-      session.notGranted(now: now.instant, random: &random)
+      session.handleGrantFailure(now: now.instant, random: &random)
       return
     }
-    session.granted(response.id, now: now.instant)
+    session.handleGrant(response.id, now: now.instant)
     emit(.saveLease(response.id))
     for index in runners.indices where runners[index].electsLeader { campaign(index) }
   }
@@ -42,7 +42,7 @@ extension ControlComponent {
     var remainingSeconds: Int64?
     if case .leaseKeepAlive(let seconds) = result { remainingSeconds = seconds }
     if result == .rejected(.leaseNotFound) { remainingSeconds = 0 }
-    if !session.renewed(lease, seconds: remainingSeconds, now: now.instant) { handleSessionLoss() }
+    if !session.handleKeepAlive(lease, seconds: remainingSeconds, now: now.instant) { handleSessionLoss() }
   }
 
   /// The election keys were deleted with the lease.
@@ -62,9 +62,9 @@ extension ControlComponent {
       return
     }
     runners[index].election = .campaigning
-    let txn = ElectionKeys(runners[index].name).campaign(
+    let txn = ElectionKeys(runners[index].name).campaignTxn(
       identity: configuration.identity, lease: lease)
-    call(.txn(txn), for: .campaign(index, lease: lease))
+    sendStoreCall(.txn(txn), for: .campaign(index, lease: lease))
   }
 
   mutating func handleCampaignResult(_ index: Int, lease: Int64, _ result: StoreResult) {
@@ -79,7 +79,7 @@ extension ControlComponent {
       else { return scheduleCampaignRetry(index) }
       enterStandby(index, created: found.createRevision)
     case .rejected(.leaseNotFound):
-      session.lost()
+      session.handleExpiry()
       handleSessionLoss()
     case .rejected, .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       scheduleCampaignRetry(index)
@@ -125,13 +125,13 @@ extension ControlComponent {
       runners[index].deactivate()
       return campaign(index)
     }
-    guard case .standby = election, isOldest(created, of: name) else { return }
+    guard case .standby = election, isOldestCandidate(created, of: name) else { return }
     log("elected leader", warning: false, [["reconciler", name], ["created", "\(created)"]])
     if isInColdStandby { leaveColdStandby() }
     readStoreRevision(index, created: created)
   }
 
-  private func isOldest(_ created: Int64, of name: String) -> Bool {
+  private func isOldestCandidate(_ created: Int64, of name: String) -> Bool {
     // With this bug, every candidate considers itself the leader.
     if configuration.plantedBug.is(.fenceWithoutRange) { return true }
     return view.objects(in: .candidates).allSatisfy { other in
@@ -152,7 +152,7 @@ extension ControlComponent {
     runners[index].election = .reading(created, retryAt: nil)
     var request = RangeRequest(prefix: ElectionKeys(runners[index].name).prefix)
     request.countOnly = true
-    call(.range(request), for: .storeRevision(index, created: created))
+    sendStoreCall(.range(request), for: .storeRevision(index, created: created))
   }
 
   mutating func handleStoreRevision(_ index: Int, created: Int64, _ result: StoreResult) {
@@ -184,8 +184,8 @@ extension ControlComponent {
       return
     }
     runners[index].election = .resigning(created, retryAt: nil)
-    call(
-      .txn(ElectionKeys(runners[index].name).resignation(lease: lease, created: created)),
+    sendStoreCall(
+      .txn(ElectionKeys(runners[index].name).resignTxn(lease: lease, created: created)),
       for: .resignation(index, created: created))
   }
 

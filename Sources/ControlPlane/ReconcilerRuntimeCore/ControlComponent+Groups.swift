@@ -20,7 +20,7 @@ extension ControlComponent {
     }
   }
 
-  private mutating func addInformer(of collection: Collection) {
+  private mutating func addInformer(of collection: KeyCollection) {
     let groupReaders = runners.indices.filter {
       runners[$0].reconciler.collections.contains(.customObjects)
     }
@@ -45,7 +45,7 @@ extension ControlComponent {
     for object in Array(view.objects(in: collections[index])) { _ = view.remove(object.key) }
     view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
     informerOfCollection[collections[index]] = nil
-    informers[index].retire()
+    informers[index].stopPermanently()
     freeInformers.append(index)
     for reader in runners.indices {
       runners[reader].informers.removeAll { $0 == index }

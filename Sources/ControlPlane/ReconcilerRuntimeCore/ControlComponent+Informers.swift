@@ -6,7 +6,7 @@ import ReconcilerKit
 
 /// Handles lists and watches, and queues the keys that the changes affect.
 extension ControlComponent {
-  mutating func handleWatchDelivery(_ watch: StoreWatchID, _ delivery: StoreDelivery) {
+  mutating func handleWatchDelivery(_ watch: StoreWatchID, _ delivery: StoreWatchDelivery) {
     let isElection = informerOfCollection[.candidates].map { informers[$0].watch == watch } == true
     // A delivery without events may be the response to a progress request, so it is not merged.
     if case .events(let revision, let events) = delivery, !events.isEmpty, !isElection, isStandby {
@@ -29,7 +29,7 @@ extension ControlComponent {
     for (watch, delivery) in bufferedEvents.flush() { apply(delivery, of: watch) }
   }
 
-  private mutating func apply(_ delivery: StoreDelivery, of watch: StoreWatchID) {
+  private mutating func apply(_ delivery: StoreWatchDelivery, of watch: StoreWatchID) {
     guard let index = informers.firstIndex(where: { $0.watch == watch }) else { return }
     if case .compacted = delivery {
       log(
@@ -40,11 +40,11 @@ extension ControlComponent {
       index, informers[index].handle(delivery, now: now.instant, random: &random))
   }
 
-  func isWatched(_ collection: Collection) -> Bool { !isInColdStandby || collection == .candidates }
+  func shouldWatch(_ collection: KeyCollection) -> Bool { !isInColdStandby || collection == .candidates }
 
   /// Starts watching the collections that a cold standby skipped.
   mutating func leaveColdStandby() {
-    let unwatched = informers.indices.filter { !isWatched(collections[$0]) }
+    let unwatched = informers.indices.filter { !shouldWatch(collections[$0]) }
     isInColdStandby = false
     for index in unwatched { performInformerAction(index, informers[index].startListing()) }
   }
@@ -56,7 +56,7 @@ extension ControlComponent {
     if case .list = next, case .range(let page) = result, !informers[index].isListed,
       !collections[index].isGroup, collections[index] != .objects(.customResourceDefinition)
     {
-      apply(page.kvs.map { Informer.Change(key: $0.key, value: $0) }, to: index)
+      applyInformerChanges(page.kvs.map { Informer.Change(key: $0.key, value: $0) }, to: index)
     }
     performInformerAction(index, next)
   }
@@ -64,22 +64,22 @@ extension ControlComponent {
   /// Performs an informer's next action: sends its request, or applies its changes to the view.
   mutating func performInformerAction(_ index: Int, _ next: Informer.Action?) {
     switch next {
-    case .list(let request): call(.range(request), for: .list(index))
+    case .list(let request): sendStoreCall(.range(request), for: .list(index))
     case .listed(let found):
       // The list restores the unreadable keys that still exist.
       view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
-      apply(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
+      applyInformerChanges(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
       // A list omits objects that were created and deleted since the last event, such as a pod that
       // a plan created and a user deleted. Nothing else would requeue their owners. The first list
       // of a new group cannot have missed anything.
       if !collections[index].isGroup || informers[index].listCount > 1 {
-        for reader in readers[index] where runners[reader].isActive { queueEverything(reader) }
+        for reader in readers[index] where runners[reader].isActive { enqueueAllKeys(reader) }
       }
       let watch = nextWatchID()
       emit(.store(.watch(watch, informers[index].startWatch(watch))))
       informerDidAdvance(index)
     case .changed(let changes):
-      apply(changes, to: index)
+      applyInformerChanges(changes, to: index)
       informerDidAdvance(index)
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case .pause(let status):
@@ -111,17 +111,17 @@ extension ControlComponent {
 
   // MARK: - Changes
 
-  private mutating func apply(_ changes: [Informer.Change], to index: Int) {
+  private mutating func applyInformerChanges(_ changes: [Informer.Change], to index: Int) {
     let isStandby = isStandby
     var hasReplacedUnreadable = false
     for change in changes {
       if configuration.plantedBug.is(.lostWatchEvent),
-        collections[index] != .candidates, random.chance(Ratio(1, in: 20))
+        collections[index] != .candidates, random.randomBool(Probability(1, in: 20))
       {
         continue
       }
       guard let key = StoreKey(change.key),
-        key.reportingNode == nil || ReportValidation.isValid(key: change.key)
+        key.reportingNode == nil || NodeReportDecoder.isValid(key: change.key)
       else {
         let text = String(decoding: change.key.array.prefix(300), as: UTF8.self)
         // Only the nodes' proxies use WireGuard public keys.
@@ -142,8 +142,8 @@ extension ControlComponent {
       let (text, revision) =
         crashContext == nil ? ("", 0) : (change.key.text, view.revision(of: .key(key)))
       for reader in readers[index] where runners[reader].isActive {
-        crashContext?.set(reconciler: runners[reader].name, key: text, revision: revision)
-        var keys = notify(reader, of: key, old: old, new: new)
+        crashContext?.setCurrentWork(reconciler: runners[reader].name, key: text, revision: revision)
+        var keys = notifyReconciler(reader, of: key, old: old, new: new)
         if isUnreadable, case .object(let key) = key {
           keys += runners[reader].reconciler.affectedKeys(unreadable: key, in: view)
         }
@@ -158,18 +158,18 @@ extension ControlComponent {
     }
     // The keys that the unreadable object affected are unknown.
     if hasReplacedUnreadable {
-      for reader in readers[index] where runners[reader].isActive { queueEverything(reader) }
+      for reader in readers[index] where runners[reader].isActive { enqueueAllKeys(reader) }
     }
   }
 
   /// Passes a change to a reconciler, and returns the keys to reconcile.
-  private mutating func notify(
+  private mutating func notifyReconciler(
     _ reader: Int, of key: StoreKey, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {
     var old = old
     if !runners[reader].withheldKeys.isEmpty, runners[reader].withheldKeys.remove(key) != nil {
       old = nil
-      if new == nil { queueEverything(reader) }
+      if new == nil { enqueueAllKeys(reader) }
     }
     if old == nil && new == nil { return [] }
     runners[reader].viewIndex?.update(old: old, new: new, in: view)
@@ -206,17 +206,17 @@ extension ControlComponent {
       runners[index].election = .active(created)
     case .waiting, .campaigning, .standby, .reading, .active, .resigning: return
     }
-    beginProcessing(.everything, in: index)
+    recordCrashAttribution(.everything, in: index)
     let visible = viewWithoutQuarantined(for: index)
     runners[index].activate(on: visible)
     log("starting reconciler", warning: false, [["reconciler", runners[index].reconciler.name]])
     // The store may have been unavailable, so nodes could not renew their Leases
     // (tryUpdateNodeHealth).
     view.resetLeaseRenewals(at: now.wall)
-    queueEverything(index)
+    enqueueAllKeys(index)
   }
 
-  private mutating func queueEverything(_ index: Int) {
+  private mutating func enqueueAllKeys(_ index: Int) {
     let reconciler = runners[index].reconciler
     runners[index].queue.add(.everything)
     for key in view.unreadableObjects().compactMap(\.objectKey) {
@@ -226,7 +226,7 @@ extension ControlComponent {
     }
     for collection in reconciler.collections.sorted() {
       for object in view.objects(in: collection) where !isQuarantined(.key(object.key), in: index) {
-        beginProcessing(.key(object.key), in: index)
+        recordCrashAttribution(.key(object.key), in: index)
         for key in reconciler.affectedKeys(old: nil, new: object, in: view) {
           runners[index].queue.add(key)
         }

@@ -3,7 +3,7 @@ import Informers
 import ReconcilerKit
 
 /// Identifies a key that waits for a usage response or an external call.
-public struct PlanTicket: Hashable, Sendable {
+public struct WaitingPlanTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
   fileprivate let key: WorkKey
@@ -31,10 +31,10 @@ extension ControlComponent {
     runners[index].keyStates[key, default: WorkKeyState()].usageRequest = usageRequest
     emit(
       .requestUsage(
-        PlanTicket(reconciler: index, term: runners[index].term, key: key), usageRequest))
+        WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key), usageRequest))
   }
 
-  mutating func handleUsageResponse(_ ticket: PlanTicket, _ outcome: UsageResponse.Outcome) {
+  mutating func handleUsageResponse(_ ticket: WaitingPlanTicket, _ outcome: UsageResponse.Outcome) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term,
       let usageRequest = runners[index].keyStates[key]?.usageRequest.take()
@@ -49,10 +49,10 @@ extension ControlComponent {
     runners[index].keyStates[key, default: WorkKeyState()].hasExternalCallInFlight = true
     emit(
       .runExternalCall(
-        PlanTicket(reconciler: index, term: runners[index].term, key: key), externalCall))
+        WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key), externalCall))
   }
 
-  mutating func handleExternalCallOutcome(_ ticket: PlanTicket, _ outcome: ExternalCall.Outcome) {
+  mutating func handleExternalCallOutcome(_ ticket: WaitingPlanTicket, _ outcome: ExternalCall.Outcome) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term else { return }
     runners[index].keyStates[key]?.hasExternalCallInFlight = false

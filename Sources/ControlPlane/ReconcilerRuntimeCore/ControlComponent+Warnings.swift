@@ -17,7 +17,7 @@ struct PendingWarning: Sendable {
 extension ControlComponent {
   private static let warningsMax = 100
 
-  mutating func warn(about object: ObjectKey, _ reason: String, _ message: String) {
+  mutating func queueWarningEvent(about object: ObjectKey, _ reason: String, _ message: String) {
     warnings.removeAll { [now] in $0.expiry < now.instant }
     guard warnings.count < Self.warningsMax else { return }
     warnings.append(
@@ -29,7 +29,7 @@ extension ControlComponent {
   mutating func sendWarnings() {
     guard !warnings.isEmpty, !isStandby, runners.contains(where: \.isActive) else { return }
     while let warning = warnings.first {
-      guard let lease = eventLease.use(now: now.instant) else { return requestEventLease() }
+      guard let lease = eventLease.takeLeaseID(now: now.instant) else { return requestEventLease() }
       warnings.removeFirst()
       guard warning.expiry >= now.instant else { continue }
       let object =
@@ -43,7 +43,7 @@ extension ControlComponent {
         let transaction = try ObjectRegistry(writer: configuration.identity).transaction(
           for: Step([], event: event), in: view, context: &context)
         if transaction.writes.isEmpty { continue }
-        call(.txn(transaction.request(eventLease: lease)), for: .warning)
+        sendStoreCall(.txn(transaction.txnRequest(eventLease: lease)), for: .warning)
       } catch {
         log("failed to record an Event", [["reason", "\(error)"]])
       }

@@ -55,9 +55,9 @@ public struct ControlComponent: Core, Sendable {
     /// The first event. Sent once.
     case start
     case store(StoreEvent)
-    case usage(PlanTicket, UsageResponse.Outcome)
-    case externalCallFinished(PlanTicket, ExternalCall.Outcome)
-    case admitted(DelegationTicket, DelegatedStep.Outcome)
+    case usage(WaitingPlanTicket, UsageResponse.Outcome)
+    case externalCallFinished(WaitingPlanTicket, ExternalCall.Outcome)
+    case admitted(DelegationTicket, DelegatedStep.AdmissionOutcome)
     case tick
     /// Requests a shutdown. The process leaves its elections, so that a standby takes over
     /// immediately.
@@ -69,9 +69,9 @@ public struct ControlComponent: Core, Sendable {
     /// Persist the lease ID for the next process. Emitted before any election key uses the lease.
     case saveLease(Int64)
     /// The runtime responds exactly once, with `usage`.
-    case requestUsage(PlanTicket, UsageRequest)
+    case requestUsage(WaitingPlanTicket, UsageRequest)
     /// The runtime responds exactly once, with `externalCallFinished`.
-    case runExternalCall(PlanTicket, ExternalCall)
+    case runExternalCall(WaitingPlanTicket, ExternalCall)
     /// Send the step to an API server for admission. The runtime responds exactly once, with
     /// `admitted`.
     case delegate(DelegationTicket, DelegatedStep)
@@ -115,25 +115,25 @@ public struct ControlComponent: Core, Sendable {
   var subtrees = SharedSubtrees.forAPIObjects
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
   /// groups come last, and change with the CRDs.
-  var collections: [Collection]
+  var collections: [KeyCollection]
   var informers: [Informer]
   /// One runner per reconciler, in configuration order.
   var runners: [ReconcilerRunner]
   /// For each informer, the indexes of the reconcilers that read it.
   var readers: [[Int]]
-  var informerOfCollection: [Collection: Int]
+  var informerOfCollection: [KeyCollection: Int]
   /// The indexes of informers whose groups were deleted, available for reuse.
   var freeInformers: [Int] = []
   var session: SessionLease
   var eventLease = EventLease()
   var pipeline = WritePipeline()
-  var quarantine: Quarantine
+  var quarantine: KeyQuarantine
   var warnings: [PendingWarning] = []
   /// Whether a step is waiting for an event lease.
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
-  var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+  var now = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var storeRevision: Int64 = 0
   private var lastID: UInt64 = 0
   private var wakeAt: Instant?
@@ -147,7 +147,7 @@ public struct ControlComponent: Core, Sendable {
     self.configuration = configuration
     isInColdStandby = configuration.isColdStandby && reconcilers.contains(where: \.electsLeader)
     session = SessionLease(seconds: configuration.leaseSeconds)
-    quarantine = Quarantine(after: configuration.crashes)
+    quarantine = KeyQuarantine(after: configuration.crashes)
     random = PRNG(seed: configuration.entropy)
     var registry = ObjectRegistry(writer: "")
     registry.hasServiceAccounts = configuration.hasServiceAccounts
@@ -183,7 +183,7 @@ public struct ControlComponent: Core, Sendable {
   ///
   /// The caller must perform `effects` in order.
   public mutating func step(
-    _ events: [Event], at moment: Moment, into effects: inout [Effect]
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     now = moment
     for event in events {
@@ -230,9 +230,9 @@ public struct ControlComponent: Core, Sendable {
     lifecycle = .running
     // Any write that the dead process had in flight commits before the revoke, or fails its fence.
     if let lease = configuration.previousLease {
-      call(.leaseRevoke(id: lease), for: .previousLease)
+      sendStoreCall(.leaseRevoke(id: lease), for: .previousLease)
     }
-    for index in informers.indices where isWatched(collections[index]) {
+    for index in informers.indices where shouldWatch(collections[index]) {
       performInformerAction(index, informers[index].startListing())
     }
   }
@@ -280,7 +280,7 @@ public struct ControlComponent: Core, Sendable {
     for index in runners.indices { runners[index].shutDown() }
     lifecycle = .stopping
     if let lease = session.id {
-      call(.leaseRevoke(id: lease), for: .leaseRevoke)
+      sendStoreCall(.leaseRevoke(id: lease), for: .leaseRevoke)
     } else {
       finishStop()
     }
@@ -295,7 +295,7 @@ public struct ControlComponent: Core, Sendable {
 
   mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
 
-  mutating func call(_ call: StoreCall, for purpose: CallPurpose) {
+  mutating func sendStoreCall(_ call: StoreCall, for purpose: CallPurpose) {
     lastID += 1
     let id = StoreCallID(lastID)
     pendingCalls[id] = purpose
@@ -318,8 +318,8 @@ public struct ControlComponent: Core, Sendable {
       performInformerAction(index, informers[index].dueAction(now: now.instant))
     }
     runElectionTimers()
-    if needsEventLease, let grant = eventLease.grantRequest(now: now.instant) {
-      call(grant, for: .eventLease)
+    if needsEventLease, let grant = eventLease.nextGrantCall(now: now.instant) {
+      sendStoreCall(grant, for: .eventLease)
     }
     for index in runners.indices { runners[index].queue.runTimers(now.instant) }
   }
@@ -351,12 +351,12 @@ public struct ControlComponent: Core, Sendable {
       reconcilers: runners.map(\.status),
       informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
         InformerStatus(
-          collection: collection, isWatched: isWatched(collection), hasSynced: informer.isListed,
+          collection: collection, isWatched: shouldWatch(collection), hasSynced: informer.isListed,
           revision: informer.revision,
           lastMessageTime: informer.lastResponseAt, lists: informer.listCount,
           objects: view.objects(in: collection).count)
       },
       lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
-      quarantinedKeys: quarantine.count(in: view))
+      quarantinedKeys: quarantine.skippedKeyCount(in: view))
   }
 }

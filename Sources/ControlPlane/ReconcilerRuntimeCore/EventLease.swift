@@ -10,13 +10,13 @@ public struct EventLease: Sendable {
   public static let reuseSeconds: Int64 = 60
   public static let objectsMax = 1000
 
-  private enum Phase {
+  private enum GrantPhase {
     case none(notBefore: Instant?)
     case granting
     case held(id: Int64, until: Instant, remaining: Int)
   }
 
-  private var phase = Phase.none(notBefore: nil)
+  private var phase = GrantPhase.none(notBefore: nil)
   private var failures = 0
 
   public init() {}
@@ -27,7 +27,7 @@ public struct EventLease: Sendable {
 
   /// Returns the lease for one more Event, or nil if a new one must be requested with
   /// `grantRequest`.
-  public mutating func use(now: Instant) -> Int64? {
+  public mutating func takeLeaseID(now: Instant) -> Int64? {
     guard case .held(let id, let until, let remaining) = phase else { return nil }
     guard remaining > 0, now < until else {
       phase = .none(notBefore: nil)
@@ -38,19 +38,19 @@ public struct EventLease: Sendable {
   }
 
   /// Returns the call that grants a new lease, if one is needed and no backoff applies.
-  public mutating func grantRequest(now: Instant) -> StoreCall? {
+  public mutating func nextGrantCall(now: Instant) -> StoreCall? {
     guard case .none(let notBefore) = phase else { return nil }
     if let notBefore, now < notBefore { return nil }
     phase = .granting
     return .leaseGrant(ttlSeconds: Self.eventTTLSeconds + Self.reuseSeconds)
   }
 
-  public mutating func granted(_ id: Int64, now: Instant) {
+  public mutating func recordGrant(_ id: Int64, now: Instant) {
     failures = 0
     phase = .held(id: id, until: now + .seconds(Self.reuseSeconds), remaining: Self.objectsMax)
   }
 
-  public mutating func grantFailed(now: Instant, random: inout PRNG) {
+  public mutating func recordGrantFailure(now: Instant, random: inout PRNG) {
     failures += 1
     phase = .none(
       notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
@@ -58,7 +58,7 @@ public struct EventLease: Sendable {
 
   /// Discards a lease that the store no longer has, because it was revoked or expired while the
   /// process was suspended.
-  public mutating func lost() {
+  public mutating func discardLostLease() {
     if case .held = phase { phase = .none(notBefore: nil) }
   }
 }

@@ -5,7 +5,7 @@ public import ReconcilerKit
 extension ObjectTransaction {
   /// Returns the Txn request, without a fence. Events are attached to `eventLease`, or to no lease
   /// if it is 0.
-  public func request(eventLease: Int64) -> TxnRequest {
+  public func txnRequest(eventLease: Int64) -> TxnRequest {
     var request = TxnRequest()
     request.compare = compares.map { expected in
       switch expected.revision {

@@ -4,10 +4,10 @@ import Informers
 import ReconcilerKit
 
 /// The execution state of a plan while its steps are committed.
-struct PlanRun: Sendable {
+struct PlanExecution: Sendable {
   /// The steps that have not been sent yet.
   var steps: ArraySlice<Step>
-  private(set) var order: Plan.Order
+  private(set) var order: ReconcilePlan.StepOrder
   let requeueAfter: Duration?
   var context: PlanContext
   /// The minimum time between the end of this plan and the next one of its key.
@@ -23,7 +23,7 @@ struct PlanRun: Sendable {
   /// per informer.
   private(set) var awaitedRevisions: [WorkQueue<WorkKey>.RequiredRevision] = []
 
-  init(_ plan: Plan, context: PlanContext) {
+  init(_ plan: ReconcilePlan, context: PlanContext) {
     steps = plan.steps[...]
     order = plan.order
     requeueAfter = plan.requeueAfter
@@ -49,14 +49,14 @@ struct PlanRun: Sendable {
   }
 
   /// Records a failure that only affects one step. A sequential plan stops.
-  mutating func fail() {
+  mutating func recordStepFailure() {
     hasFailed = true
     if order == .sequential { steps = [] }
   }
 
-  mutating func fail(with rejection: Rejection) {
+  mutating func recordStepFailure(with rejection: Rejection) {
     self.rejection = self.rejection ?? rejection
-    fail()
+    recordStepFailure()
   }
 
   /// Returns the first rejection once, after all steps have finished.
@@ -67,7 +67,7 @@ struct PlanRun: Sendable {
   }
 
   /// Continues with the plan that reports the rejection.
-  mutating func reportRejection(with plan: Plan) {
+  mutating func startRejectionReport(with plan: ReconcilePlan) {
     steps = plan.steps[...]
     order = plan.order
   }

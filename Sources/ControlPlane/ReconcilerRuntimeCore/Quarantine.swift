@@ -4,13 +4,13 @@ import ReconcilerKit
 
 /// The keys that have crashed a reconciler twice. The reconciler skips such a key for as long as it
 /// has the revision of the last crash.
-struct Quarantine: Sendable {
+struct KeyQuarantine: Sendable {
   /// The name under which a crash during decoding is recorded, since no reconciler is involved.
   static let informer = "informer"
   /// A key without an object has no revision that could change, so it is retried after this time.
   static let retryDelay = Duration.seconds(300)
 
-  fileprivate struct Subject: Hashable {
+  fileprivate struct ReconcilerKey: Hashable {
     let reconciler: String
     let key: WorkKey
   }
@@ -21,28 +21,28 @@ struct Quarantine: Sendable {
     var since: Instant?
   }
 
-  fileprivate var entries: [Subject: Entry] = [:]
+  fileprivate var entries: [ReconcilerKey: Entry] = [:]
 
   init(after crashes: [CrashRecord]) {
-    var seen: Set<Subject> = []
+    var seen: Set<ReconcilerKey> = []
     for crash in crashes {
-      let subject = Subject(reconciler: crash.reconciler, key: crash.key)
+      let subject = ReconcilerKey(reconciler: crash.reconciler, key: crash.key)
       if !seen.insert(subject).inserted { entries[subject] = Entry(revision: crash.revision) }
     }
   }
 
-  func revision(of key: WorkKey, in reconciler: String) -> Int64? {
-    entries.isEmpty ? nil : entries[Subject(reconciler: reconciler, key: key)]?.revision
+  func quarantinedRevision(of key: WorkKey, in reconciler: String) -> Int64? {
+    entries.isEmpty ? nil : entries[ReconcilerKey(reconciler: reconciler, key: key)]?.revision
   }
 
-  func count(in view: ClusterView) -> Int {
+  func skippedKeyCount(in view: ClusterView) -> Int {
     entries.count { $0.value.since != nil && $0.value.revision == view.revision(of: $0.key.key) }
   }
 }
 
 extension ControlComponent {
   /// Attributes a crash from now on to this reconciler and key.
-  mutating func beginProcessing(_ key: WorkKey, in index: Int) {
+  mutating func recordCrashAttribution(_ key: WorkKey, in index: Int) {
     guard let crashContext = configuration.crashContext else { return }
     view.reader = (runners[index].name, crashContext)
     view.beginProcessing(key)
@@ -51,12 +51,12 @@ extension ControlComponent {
   /// Returns whether the reconciler must skip the key, and reports it the first time.
   mutating func isQuarantined(_ key: WorkKey, in index: Int) -> Bool {
     guard !quarantine.entries.isEmpty else { return false }
-    let subject = Quarantine.Subject(reconciler: runners[index].name, key: key)
+    let subject = KeyQuarantine.ReconcilerKey(reconciler: runners[index].name, key: key)
     guard let entry = quarantine.entries[subject], entry.revision == view.revision(of: key) else {
       return false
     }
     if let since = entry.since {
-      if entry.revision > 0 || now.instant < since + Quarantine.retryDelay { return true }
+      if entry.revision > 0 || now.instant < since + KeyQuarantine.retryDelay { return true }
       quarantine.entries[subject] = nil
       return false
     }
@@ -65,9 +65,9 @@ extension ControlComponent {
       "skipping a store key that crashed a reconciler twice",
       [["reconciler", subject.reconciler], ["key", key.text]])
     var object = ObjectKey(.namespace, name: "kube-system")
-    if case .key(let key) = key, let source = view.source(of: key) { object = source }
+    if case .key(let key) = key, let source = view.sourceObjectKey(of: key) { object = source }
     let end = entry.revision > 0 ? "until the object changes or is deleted" : "for 5 minutes"
-    warn(
+    queueWarningEvent(
       about: object, "Quarantined",
       "The \(subject.reconciler) reconciler crashed twice while processing \(key.text) "
         + "and skips that key \(end)")

@@ -22,7 +22,7 @@ struct ReconcilerRunner: Sendable {
   private(set) var isActive = false
   /// Incremented on each deactivation, so that responses to earlier requests are ignored.
   private(set) var term: UInt64 = 0
-  private var runs: [WorkKey: PlanRun] = [:]
+  private var runs: [WorkKey: PlanExecution] = [:]
   /// The keys whose plans have unsent steps, in planning order.
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
@@ -39,7 +39,7 @@ struct ReconcilerRunner: Sendable {
   ) {
     self.reconciler = reconciler
     self.registry = registry
-    client = WriteOrigin.client(ofController: reconciler.name)
+    client = WriteOrigin.clientName(ofController: reconciler.name)
     self.informers = informers
     self.informerCount = informerCount
     queue = WorkQueue(informers: informerCount) { $0.namespace }
@@ -71,7 +71,7 @@ struct ReconcilerRunner: Sendable {
   }
 
   /// Removes and returns the keys whose plans had unsent steps when last checked.
-  mutating func drainUnsent() -> [WorkKey] {
+  mutating func drainKeysWithUnsentSteps() -> [WorkKey] {
     defer { if !unsent.isEmpty { unsent = [] } }
     return unsent
   }
@@ -98,7 +98,7 @@ struct ReconcilerRunner: Sendable {
     if election != nil { election = .waiting(until: nil) }
   }
 
-  subscript(run key: WorkKey) -> PlanRun? {
+  subscript(run key: WorkKey) -> PlanExecution? {
     @inline(__always) get { runs[key] }
     _modify { yield &runs[key] }
   }

@@ -6,7 +6,7 @@ import Registry
 /// Decodes the values under `/nodes/<node>/actual/`. Nodes write them directly to the store, so
 /// they get the checks of an API request body here, before any reconciler sees them. The registry
 /// then validates what reconcilers copy from them into API objects.
-enum ReportValidation {
+enum NodeReportDecoder {
   struct Failure: Error {
     let reason: String
   }
@@ -39,15 +39,15 @@ enum ReportValidation {
       throw Failure(reason: "nested deeper than \(depthMax) levels")
     }
     if case .actualPod = key {
-      try decode(&report, as: .pod)
+      try decodeObjectFields(&report, as: .pod)
       // A bad manifest only prevents the mirror pod, whose creation checks the types.
       if let manifest = report["staticPod"]?.object, let type = Schema.kubernetes.type(of: .pod) {
-        report["staticPod"] = .object(type.decoded(SchemaCheck.pruned(manifest, type: type)))
+        report["staticPod"] = .object(type.roundTripped(SchemaValidator.pruned(manifest, type: type)))
       }
     } else if case .actualNode = key {
-      try decode(&report, as: .node)
+      try decodeObjectFields(&report, as: .node)
       let labels = report["metadata"]?["labels"]?.object?.members ?? []
-      if let label = labels.first(where: { NodeLabels.isRestricted($0.name) }) {
+      if let label = labels.first(where: { NodeLabelRestrictions.isRestricted($0.name) }) {
         throw Failure(reason: "a node is not allowed to set the label \(label.name)")
       }
     } else {
@@ -57,7 +57,7 @@ enum ReportValidation {
         throw Failure(reason: "path: must be absolute and at most \(pathBytesMax) bytes")
       }
       for name in ["mode", "failure", "problems", "reason"] {
-        report[name] = report[name].map(truncated)
+        report[name] = report[name].map(truncatedMessage)
       }
     }
     return report
@@ -65,22 +65,22 @@ enum ReportValidation {
 
   /// Checks the types of the members that have the form of an API object, and drops unknown fields
   /// and nulls from them.
-  private static func decode(_ report: inout JSONObject, as kind: Kind) throws(Failure) {
+  private static func decodeObjectFields(_ report: inout JSONObject, as kind: Kind) throws(Failure) {
     guard let type = Schema.kubernetes.type(of: kind) else { return }
     let names = ["metadata", "spec", "status"]
     var object = JSONObject()
     for name in names { object[name] = report[name] }
-    if !SchemaCheck.problems(in: object, type: type, requiresFields: false, problemsMax: 1).isEmpty
+    if !SchemaValidator.problems(in: object, type: type, requiresFields: false, problemsMax: 1).isEmpty
     {
-      if let problem = SchemaCheck.firstUndecodable(in: object, type: type) {
+      if let problem = SchemaValidator.firstDecodingProblem(in: object, type: type) {
         throw Failure(reason: "\(problem.path): expected \(problem.expected)")
       }
-      object = SchemaCheck.pruned(object, type: type)
+      object = SchemaValidator.pruned(object, type: type)
     }
     guard object["status"]?["conditions"]?.array?.count ?? 0 <= conditionsMax else {
       throw Failure(reason: "status.conditions: must have at most \(conditionsMax) items")
     }
-    object = type.decoded(object)
+    object = type.roundTripped(object)
     // Unchanged members keep the subtrees that they share with other reports.
     for name in names where report[name] != object[name] { report[name] = object[name] }
   }
@@ -95,8 +95,8 @@ enum ReportValidation {
   }
 
   /// Shortens a message, or each of a list of messages.
-  private static func truncated(_ value: JSONValue) -> JSONValue {
-    if let elements = value.array { return .array(elements.map(truncated)) }
+  private static func truncatedMessage(_ value: JSONValue) -> JSONValue {
+    if let elements = value.array { return .array(elements.map(truncatedMessage)) }
     guard let text = value.string else { return value }
     return .string(String(decoding: text.utf8.prefix(messageBytesMax), as: UTF8.self))
   }

@@ -27,14 +27,14 @@ struct StandbyEventBuffer: Sendable {
   }
 
   /// Removes and returns one delivery for each watch.
-  mutating func flush() -> [(watch: StoreWatchID, delivery: StoreDelivery)] {
+  mutating func flush() -> [(watch: StoreWatchID, delivery: StoreWatchDelivery)] {
     defer { (batches, count) = ([], 0) }
-    return batches.map { ($0.watch, .events(revision: $0.revision, Self.latest(of: $0.events))) }
+    return batches.map { ($0.watch, .events(revision: $0.revision, Self.droppingSupersededPuts(of: $0.events))) }
   }
 
   /// Drops each put that is directly followed, among the events of its key, by another put.
   /// Deletions and the versions before them stay, so that an object's owner is always notified.
-  private static func latest(of events: [Event]) -> [Event] {
+  private static func droppingSupersededPuts(of events: [Event]) -> [Event] {
     var isPutNext: [Bytes: Bool] = [:]
     return events.reversed().filter { event in
       guard let key = event.kv?.key else { return false }

@@ -4,7 +4,7 @@ public import JSON
 public import Objects
 
 /// The reason why a key or its value cannot be decoded.
-public enum UndecodableObject: Error, Equatable, Sendable {
+public enum UndecodableObjectError: Error, Equatable, Sendable {
   /// The key is not one that the control plane uses.
   case unknownKey
   case notJSON(JSONError.Reason, line: Int, column: Int)
@@ -19,7 +19,7 @@ extension StoredObject {
   /// ignored. With `keepsText`, the object retains a copy of the encoded value.
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false
-  ) throws(UndecodableObject) {
+  ) throws(UndecodableObjectError) {
     var unshared = SharedSubtrees(below: [])
     try self.init(decoding: kv, keepsText: keepsText, sharing: &unshared)
   }
@@ -29,12 +29,12 @@ extension StoredObject {
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false, asText kinds: Set<Kind> = [],
     sharing subtrees: inout SharedSubtrees
-  ) throws(UndecodableObject) {
+  ) throws(UndecodableObjectError) {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
-    let isTextOnly = Self.isTextOnly(key, kv.value, kinds)
+    let isTextOnly = Self.shouldKeepAsText(key, kv.value, kinds)
     let keepsValue = keepsText || isTextOnly || key.collection == .network
     self.init(
-      key: key, json: try Self.json(of: kv, at: key, &subtrees), createRevision: kv.createRevision,
+      key: key, json: try Self.decodeJSON(of: kv, at: key, &subtrees), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
       value: keepsValue ? Bytes(kv.value.array) : nil, retainsTree: !isTextOnly)
   }
@@ -44,14 +44,14 @@ extension StoredObject {
   /// object retains its text.
   public static func decodingLazily(
     _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SharedSubtrees>
-  ) throws(UndecodableObject) -> StoredObject {
+  ) throws(UndecodableObjectError) -> StoredObject {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
     let unread = StoredObject(
       key: key, unparsed: Bytes(kv.value.array), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
-      retainsTree: !isTextOnly(key, kv.value, kinds), sharing: subtrees)
+      retainsTree: !shouldKeepAsText(key, kv.value, kinds), sharing: subtrees)
     if let unread, !unread.indexFields.uid.isEmpty { return unread }
-    return try subtrees.with { subtrees throws(UndecodableObject) in
+    return try subtrees.withLock { subtrees throws(UndecodableObjectError) in
       try StoredObject(decoding: kv, keepsText: true, asText: kinds, sharing: &subtrees)
     }
   }
@@ -60,7 +60,7 @@ extension StoredObject {
   /// parse again.
   private static let textBytesMax = 2048
 
-  private static func isTextOnly(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
+  private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
     guard case .object(let object) = key else { return false }
     // A CRD's tree is ten times the size of its text, and `APITypes` caches the parts that are
     // used.
@@ -68,9 +68,9 @@ extension StoredObject {
       && kinds.contains(object.kind)
   }
 
-  private static func json(
+  private static func decodeJSON(
     of kv: KeyValue, at key: StoreKey, _ subtrees: inout SharedSubtrees
-  ) throws(UndecodableObject) -> JSONObject {
+  ) throws(UndecodableObjectError) -> JSONObject {
     switch key {
     case .heartbeat, .candidate, .record: return JSONObject()
     case .grant:

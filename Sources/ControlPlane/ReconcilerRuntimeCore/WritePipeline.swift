@@ -13,22 +13,22 @@ import Registry
 /// retries, so the store still checks every update against the key's current state.
 public struct WritePipeline: Sendable {
   /// Identifies a transaction in `complete`.
-  public struct Ticket: Hashable, Sendable {
-    fileprivate var positions: [Position] = []
+  public struct TransactionTicket: Hashable, Sendable {
+    fileprivate var positions: [ChainPosition] = []
     /// Whether the transaction updates a shared key, so that conflicts are to be expected.
     public fileprivate(set) var isShared = false
 
     public init() {}
   }
 
-  fileprivate struct Position: Hashable, Sendable {
+  fileprivate struct ChainPosition: Hashable, Sendable {
     let key: StoreKey
     let chain: UInt64
     let roundTrip: Int
   }
 
   /// Consecutive updates of one key that the view does not have yet.
-  private struct Chain: Sendable {
+  private struct UpdateChain: Sendable {
     let id: UInt64
     var json = JSONObject()
     var bytes = Bytes()
@@ -42,24 +42,24 @@ public struct WritePipeline: Sendable {
   /// Compared values must not push a request over the store's size limit.
   private static let requestBytesMax = 1 << 20
 
-  private var chains: [StoreKey: Chain] = [:]
+  private var chains: [StoreKey: UpdateChain] = [:]
   private var lastID: UInt64 = 0
 
   public init() {}
 
   /// Rebases the shared updates in a transaction's request. Send requests in the order of these
   /// calls, and call `complete` once for each.
-  public mutating func rebase(
+  public mutating func rebaseSharedUpdates(
     _ request: inout TxnRequest, of transaction: ObjectTransaction, in view: ClusterView
-  ) -> Ticket {
-    var ticket = Ticket()
+  ) -> TransactionTicket {
+    var ticket = TransactionTicket()
     guard !transaction.sharedUpdates.isEmpty else { return ticket }
     ticket.isShared = true
     chains = chains.filter { key, chain in
       chain.inFlight > 0 || view[key]?.modRevision ?? .max < chain.committedRevision
     }
     var rebased = request
-    var extended: [(StoreKey, Chain)] = []
+    var extended: [(StoreKey, UpdateChain)] = []
     for update in transaction.sharedUpdates {
       guard let chain = rebase(update, in: &rebased, cached: view[update.key]) else {
         return ticket
@@ -70,7 +70,7 @@ public struct WritePipeline: Sendable {
     request = rebased
     for (key, chain) in extended {
       chains[key] = chain
-      ticket.positions.append(Position(key: key, chain: chain.id, roundTrip: chain.roundTrips + 1))
+      ticket.positions.append(ChainPosition(key: key, chain: chain.id, roundTrip: chain.roundTrips + 1))
     }
     return ticket
   }
@@ -78,7 +78,7 @@ public struct WritePipeline: Sendable {
   /// Returns the key's chain with the update appended, or nil if it cannot be appended.
   private mutating func rebase(
     _ update: SharedUpdate, in request: inout TxnRequest, cached: StoredObject?
-  ) -> Chain? {
+  ) -> UpdateChain? {
     let key = update.key.bytes
     let write = request.success.firstIndex {
       if case .put(let put)? = $0.request { put.key == key } else { false }
@@ -98,7 +98,7 @@ public struct WritePipeline: Sendable {
     }
     guard let json else { return nil }
     lastID += 1
-    var chain = chains[update.key] ?? Chain(id: lastID)
+    var chain = chains[update.key] ?? UpdateChain(id: lastID)
     (chain.json, chain.bytes) = (json, json.bytes)
     chain.inFlight += 1
     request.success[write] = RequestOp(request: .put(PutRequest(key: key, value: chain.bytes)))
@@ -106,7 +106,7 @@ public struct WritePipeline: Sendable {
   }
 
   /// Records the store's response to a transaction.
-  public mutating func complete(_ ticket: Ticket, with result: StoreResult) {
+  public mutating func complete(_ ticket: TransactionTicket, with result: StoreResult) {
     for position in ticket.positions {
       guard var chain = chains[position.key], chain.id == position.chain else { continue }
       guard case .txn(let response) = result, response.succeeded else {

@@ -12,27 +12,27 @@ public enum ReconcilerTable {
   ///
   /// `apiServers` is the information to publish about the API servers. `hasDNS` is whether the
   /// nodes run DNS servers.
-  public static func controllerManager(
+  public static func controllerManagerReconcilers(
     of kinds: [Kind] = Kind.all, apiServers: APIServerInfo = APIServerInfo(),
     hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
     autoscaling: AutoscalerSettings = AutoscalerSettings(),
     signers: CertificateSigners = CertificateSigners(),
-    balancers: BalancerSettings = BalancerSettings(), signToken: TokenSecrets.Sign? = nil
+    balancers: BalancerSettings = BalancerSettings(), signToken: TokenSecretReconciler.Sign? = nil
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
       AuthenticationTrustReconciler(apiServers),
       BootstrapPolicyReconciler(),
-      RoleAggregation(),
-      CustomAPIServices(),
+      RoleAggregationReconciler(),
+      CustomAPIServiceReconciler(),
       CronJobReconciler(),
-      DefinitionReconciler(),
+      CRDReconciler(),
       NodeCertificateApprover(),
       SigningRequestCleaner(),
       SigningReconciler(signers: signers),
       DaemonSetReconciler(),
       DeploymentReconciler(kinds: kinds),
-      Dispatcher(kinds: kinds),
+      PodDispatcher(kinds: kinds),
       DisruptionReconciler(kinds: kinds),
       DrainReconciler(),
       EndpointSliceReconciler(),
@@ -47,12 +47,12 @@ public enum ReconcilerTable {
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),
       LoadBalancerReconciler(balancers),
-      MirrorPods(),
+      MirrorPodReconciler(),
       NamespaceReconciler(kinds: kinds),
-      NetworkReconciler(kinds: kinds),
+      NetworkRecordReconciler(kinds: kinds),
       NetworkPolicyReconciler(),
-      NodeLeases(),
-      NodeLifecycle(),
+      NodeLeaseReconciler(),
+      NodeLifecycleReconciler(),
       PodGarbageCollector(),
       PodStatusReconciler(),
       PolicyStatusReconciler(),
@@ -60,31 +60,31 @@ public enum ReconcilerTable {
       ReplicaSetReconciler(),
       ReplicaSetReconciler.replicationControllers,
       ResourceClaimReconciler(),
-      RestartOnChange(),
-      ProcessClassReconciler(),
-      SystemClassReconciler(),
+      RestartOnChangeReconciler(),
+      ProcessRuntimeClassReconciler(),
+      SystemPriorityClassReconciler(),
       RootCertificatePublisher(certificates: apiServers.rootCertificates),
       ServiceAccountReconciler(),
-      TokenSecrets(certificates: apiServers.rootCertificates, sign: signToken),
+      TokenSecretReconciler(certificates: apiServers.rootCertificates, sign: signToken),
       ServiceAddressReconciler(ranges: serviceRanges),
       ServiceCIDRReconciler(),
       StatefulSetReconciler(),
       StorageProtection(),
-      LocalClassReconciler(),
+      LocalStorageClassReconciler(),
       AttributesClassProtection(),
       VolumeBinder(),
       LocalProvisioner(),
-      AttachDetach(),
-      NodeStorage(),
-      EphemeralClaims(),
-      JobExpiry(),
+      AttachDetachReconciler(),
+      NodeStorageReconciler(),
+      EphemeralClaimReconciler(),
+      JobTTLReconciler(),
     ]
-    let others = Set(Kind.all).subtracting(kinds).map(Collection.objects)
+    let others = Set(Kind.all).subtracting(kinds).map(KeyCollection.objects)
     return reconcilers.filter { !$0.collections.contains(where: others.contains) }
   }
 
   /// Returns the reconcilers of `keelson scheduler`.
-  public static func scheduler(_ configuration: SchedulerConfiguration = .init())
+  public static func schedulerReconcilers(_ configuration: SchedulerConfiguration = .init())
     -> [any Reconciler]
   {
     [Scheduler(configuration)]

@@ -10,7 +10,7 @@ public enum DeletionProtection {
 
   /// Returns the collections whose objects are deleted together with this one. A view must contain
   /// them for the check to be complete.
-  public static func contents(of key: ObjectKey, in view: ClusterView)
+  public static func dependentCollections(of key: ObjectKey, in view: ClusterView)
     -> [(kind: Kind, namespace: String?)]
   {
     switch key.kind {
@@ -22,13 +22,13 @@ public enum DeletionProtection {
     }
   }
 
-  static func check(_ object: StoredObject, at key: ObjectKey, in view: ClusterView)
+  static func checkDeletionAllowed(_ object: StoredObject, at key: ObjectKey, in view: ClusterView)
     throws(Rejection)
   {
     guard !object.meta.isBeingDeleted else { return }
     let advice = "protected from deletion; remove its annotation \(annotation) first"
     if isProtected(object) { throw .forbidden(key.kind, name: key.name, reason: "it is \(advice)") }
-    for (kind, namespace) in contents(of: key, in: view) {
+    for (kind, namespace) in dependentCollections(of: key, in: view) {
       guard let found = view.objects(kind, in: namespace).first(where: isProtected) else {
         continue
       }

@@ -18,42 +18,42 @@ extension ObjectRegistry {
   /// Runs the mutating policies and webhooks, and returns whether they changed the object. See
   /// `AdmissionChain.mutate` for the two edit closures.
   @discardableResult
-  func mutate(
+  func runMutatingAdmission(
     _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
     _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
     // Patches rely on the fields that Go always encodes, such as an empty `status`.
     guard view.admission.mutates,
-      var chain = chain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
+      var chain = makeAdmissionChain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object
-    let mutated = try chain.mutate(
+    let mutated = try chain.runMutatingAdmission(
       notes: &notes,
       applyDefaults: { patched throws(Rejection) in
         try applyDefaults(&patched)
-        patched = patched.inSerializedForm(of: attempt.kind).atVersion(of: attempt.old)
+        patched = patched.inSerializedForm(of: attempt.kind).withResourceVersion(of: attempt.old)
       }, readmit: readmit)
     guard let mutated, mutated != before else { return false }
-    object = mutated.atVersion(of: nil)
+    object = mutated.withResourceVersion(of: nil)
     return true
   }
 
   /// Validates the final object with Pod Security, the policies and the validating webhooks.
-  func validate(
+  func runValidatingAdmission(
     _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
     _ context: AdmissionContext,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     try PodSecurity.validate(object, attempt, in: view, notes: &notes)
-    try NamespaceConsent.check(object, attempt, in: view)
+    try NamespaceOptInAdmission.checkAnnotationsAllowed(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
       notes.warnings.append(warning)
     }
     if attempt.kind.isIngressOrGatewayClass, let warning = IngressClasses.warning(for: object) {
       notes.warnings.append(warning)
     }
-    try chain(attempt, object, in: view, context)?.validate(notes: &notes)
+    try makeAdmissionChain(attempt, object, in: view, context)?.runValidatingAdmission(notes: &notes)
   }
 
   /// Admits a reconciler's binding as the Binding that a client would post. Returns the target node
@@ -72,7 +72,7 @@ extension ObjectRegistry {
       "target": ["kind": "Node", "name": .string(node)],
     ]
     let attempt = WriteAttempt(operation: .create, kind: .pod, subresource: "binding")
-    var chain = chain(attempt, binding.object, as: .binding, in: view, context)
+    var chain = makeAdmissionChain(attempt, binding.object, as: .binding, in: view, context)
     guard let admitted = try chain?.admitDocument(notes: &notes) else { return node }
     guard let name = admitted["target"]?["name"]?.string, !name.isEmpty else {
       throw .failed("target.name: Required value")
@@ -88,12 +88,12 @@ extension ObjectRegistry {
     var attempt = WriteAttempt(
       operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
     attempt.options = options.json
-    var chain = chain(attempt, nil, in: view, context)
+    var chain = makeAdmissionChain(attempt, nil, in: view, context)
     _ = try chain?.admitDocument(notes: &notes)
   }
 
   /// Returns the admission chain, or nil if no admission applies. `object` is nil for a deletion.
-  func chain(
+  func makeAdmissionChain(
     _ attempt: WriteAttempt, _ object: JSONObject?, as documentKind: Kind? = nil,
     in view: ClusterView,
     _ context: AdmissionContext
@@ -102,23 +102,23 @@ extension ObjectRegistry {
     let old = attempt.old?.versionedJSON
     let named = old ?? object ?? JSONObject()
     var request = AdmissionRequest(
-      attempt.operation, context.server?.resource ?? Self.resource(attempt.kind, of: named))
+      attempt.operation, context.server?.resource ?? Self.resolvedKind(attempt.kind, of: named))
     (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
     let name = named.metadata.name
     if context.server?.isDeleteCollection != true { request.name = name }
     request.namespace =
       attempt.kind == .namespace ? name : named.metadata.namespace
-    request.user = context.user ?? Self.user(of: writer)
+    request.user = context.user ?? Self.userInfo(of: writer)
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil
-    (request.object, request.oldObject) = (object?.atVersion(of: attempt.old), old)
+    (request.object, request.oldObject) = (object?.withResourceVersion(of: attempt.old), old)
     var chain = AdmissionChain(request, in: view, server: context.server)
     chain?.cachedKinds = context.cachedKinds
     return chain
   }
 
   /// Returns the full kind. The key of a custom object has neither its version nor its kind name.
-  private static func resource(_ kind: Kind, of object: JSONObject) -> Kind {
+  private static func resolvedKind(_ kind: Kind, of object: JSONObject) -> Kind {
     guard kind.isCustom else { return kind }
     let version = (object["apiVersion"]?.string ?? "").split(byte: "/").last ?? ""
     return Kind(
@@ -128,7 +128,7 @@ extension ObjectRegistry {
 
   /// Returns the user that webhooks and policies see for a writer that accesses the store directly.
   /// These are the users of a kubeadm cluster, because policies refer to them.
-  public static func user(of writer: String) -> JSONValue {
+  public static func userInfo(of writer: String) -> JSONValue {
     let name: String
     var groups: [String] = []
     switch writer {

@@ -16,29 +16,29 @@ extension ObjectRegistry {
     let admission = context.admission
     let isReplicable = kind == .pod && !view.admission.mutates
     var object: JSONObject
-    if isReplicable, let replica = context.lastPreparedPod?.replica(for: json) {
+    if isReplicable, let replica = context.lastPreparedPod?.preparedReplica(for: json) {
       object = replica
-      object.metadata.uid = ObjectNames.uid(&context.random)
-      try admitNamespace(of: kind, object, in: view, into: &transaction)
+      object.metadata.uid = ObjectNames.generateUID(&context.random)
+      try requireActiveNamespace(of: kind, object, in: view, into: &transaction)
     } else {
-      object = try prepared(new: json, of: kind, in: view, &context, &transaction)
+      object = try prepareObject(new: json, of: kind, in: view, &context, &transaction)
       if isReplicable { context.lastPreparedPod = PreparedPod(submitted: json, prepared: object) }
     }
     let key = Self.key(of: kind, object)
     if !json.metadata.resourceVersion.isEmpty {
       // In Kubernetes the storage layer rejects this, after admission.
-      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       throw .failed("resourceVersion should not be set on objects to be created")
     }
     if let other = view[key] {
       if admission.admitsNoOpWrites {
-        try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+        try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       }
       throw other.meta.isBeingDeleted
         ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
     }
-    let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
-    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+    let allocations = try allocateAddressesAndPorts(for: key, &object, in: view, &context, &transaction)
+    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.addCompare(.object(key), modRevision: 0)
     transaction.put(key, object)
     transaction.writes += allocations
@@ -49,7 +49,7 @@ extension ObjectRegistry {
   }
 
   /// Returns a new object after defaults, mutating admission and validation.
-  private func prepared(
+  private func prepareObject(
     new json: JSONObject, of kind: Kind, in view: ClusterView, _ context: inout PlanContext,
     _ transaction: inout ObjectTransaction
   ) throws(Rejection) -> JSONObject {
@@ -57,17 +57,17 @@ extension ObjectRegistry {
     let attempt = WriteAttempt(operation: .create, kind: kind)
     let admission = context.admission
     var object = try Self.withSystemFields(json, of: kind, rules, in: view, &context)
-    try admitNamespace(of: kind, object, in: view, into: &transaction)
+    try requireActiveNamespace(of: kind, object, in: view, into: &transaction)
     Self.setDefaults(ofNew: &object, kind, rules)
     Self.updateManagedFields(context, from: nil, to: &object, of: kind)
-    try admit(new: &object, kind, rules, in: view, &context.random)
+    try runBuiltInMutatingAdmission(new: &object, kind, rules, in: view, &context.random)
     let sent = object
-    try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
+    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
       patched throws(Rejection) in
       try Self.restoreSystemFields(ofNew: sent, in: &patched)
       Self.setDefaults(ofNew: &patched, kind, rules)
     } readmit: { patched throws(Rejection) in
-      try admit(new: &patched, kind, rules, in: view, &context.random)
+      try runBuiltInMutatingAdmission(new: &patched, kind, rules, in: view, &context.random)
     }
     if json.metadata.name.isEmpty {
       Self.regenerateName(in: &object, since: sent, kind, in: view, &context.random)
@@ -89,14 +89,14 @@ extension ObjectRegistry {
     _ context: inout PlanContext
   ) throws(Rejection) -> JSONObject {
     var object = json
-    try setType(of: kind, in: &object)
+    try setTypeMeta(of: kind, in: &object)
     try TypeCheck.check(object, of: kind)
     var meta = object.metadata
     if meta.name.isEmpty, !meta.generateName.isEmpty {
-      meta.name = freeName(kind, for: meta, in: view, &context.random)
+      meta.name = generateUnusedName(kind, for: meta, in: view, &context.random)
     }
     for name in clearedOnCreate { meta.json[name] = nil }
-    meta.uid = ObjectNames.uid(&context.random)
+    meta.uid = ObjectNames.generateUID(&context.random)
     meta.creationTimestamp = context.now
     meta.generation = rules.countsGenerations ? 1 : 0
     object.metadata = meta
@@ -113,11 +113,11 @@ extension ObjectRegistry {
     ofNew sent: JSONObject, in object: inout JSONObject
   ) throws(Rejection) {
     let (before, namespace) = (sent.metadata, object.metadata.namespace)
-    if !namespace.isEmpty, !namespace.hasBytes(of: before.namespace) {
+    if !namespace.isEmpty, !namespace.hasSameBytes(of: before.namespace) {
       throw .badRequest(
         "the namespace of the provided object does not match the namespace sent on the request")
     }
-    object.edit("metadata") { meta in
+    object.editMember("metadata") { meta in
       for name in clearedOnCreate + ["namespace", "uid", "creationTimestamp", "generation"] {
         meta[name] = before.json[name]
       }
@@ -133,23 +133,23 @@ extension ObjectRegistry {
     guard !meta.generateName.isEmpty, meta.generateName != before.generateName,
       meta.name == before.name
     else { return }
-    object.metadata.name = freeName(kind, for: meta, in: view, &random)
+    object.metadata.name = generateUnusedName(kind, for: meta, in: view, &random)
   }
 
   private static func setDefaults(ofNew object: inout JSONObject, _ kind: Kind, _ rules: KindRules)
   {
     rules.defaults(&object)
     // Empty fields are dropped afterwards, because an explicitly empty list gets no default.
-    object = EmptyFields.removed(from: object, of: kind)
+    object = EmptyFieldRemover.removingEmptyFields(from: object, of: kind)
   }
 
   /// Runs the built-in mutating admission. It is idempotent.
-  private func admit(
+  private func runBuiltInMutatingAdmission(
     new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ random: inout PRNG
   ) throws(Rejection) {
     if kind == .pod, hasServiceAccounts,
-      let rejection = ServiceAccountAdmission.newPod(
+      let rejection = ServiceAccountAdmission.admitNewPod(
         &object[as: CoreV1.Pod.self], in: view, &random)
     {
       throw rejection
@@ -167,7 +167,7 @@ extension ObjectRegistry {
     guard kind.isNamespaced, old == nil || QuotaAdmission.chargesUpdates(of: kind) else { return }
     if let old, object["spec"] == old["spec"] { return }
     let name = object.metadata.name
-    if let reason = LimitRanges.violation(about: object, of: kind, in: view) {
+    if let reason = LimitRangeAdmission.violation(about: object, of: kind, in: view) {
       throw .forbidden(kind, name: name, reason: reason)
     }
     if kind == .persistentVolumeClaim, let old,
@@ -176,28 +176,28 @@ extension ObjectRegistry {
       throw .forbidden(kind, name: name, reason: reason)
     }
     let admission = QuotaAdmission(kind: kind, object: object, old: old, view: view)
-    try admission.charge(into: &transaction)
+    try admission.addUsageUpdates(into: &transaction)
   }
 
   /// The maximum number of attempts to generate an unused name (apiserver registry.Store.Create).
   private static let nameAttemptsMax = 8
 
   /// Returns a generated name that is not in the view, or the last attempt if all are in use.
-  private static func freeName(
+  private static func generateUnusedName(
     _ kind: Kind, for meta: MetaV1.ObjectMeta, in view: ClusterView, _ random: inout PRNG
   ) -> String {
     let namespace = kind.isNamespaced ? meta.namespace : ""
-    var name = ObjectNames.generated(meta.generateName, &random)
+    var name = ObjectNames.generateName(meta.generateName, &random)
     guard kind.isNamespaced != namespace.isEmpty else { return name }
     for _ in 1..<nameAttemptsMax
     where view[ObjectKey(kind, namespace: namespace, name: name)] != nil {
-      name = ObjectNames.generated(meta.generateName, &random)
+      name = ObjectNames.generateName(meta.generateName, &random)
     }
     return name
   }
 
   /// Sets `apiVersion` and `kind` as the first fields. Rejects an object of another kind.
-  private static func setType(of kind: Kind, in object: inout JSONObject) throws(Rejection) {
+  private static func setTypeMeta(of kind: Kind, in object: inout JSONObject) throws(Rejection) {
     let apiVersion = object["apiVersion"]?.string ?? kind.apiVersion
     let name = object["kind"]?.string ?? kind.name
     guard apiVersion == kind.apiVersion, name == kind.name else {
@@ -215,7 +215,7 @@ extension ObjectRegistry {
 
   /// Rejects a create in a missing or terminating namespace. The Txn compares the namespace, so it
   /// fails if the namespace starts terminating concurrently.
-  private func admitNamespace(
+  private func requireActiveNamespace(
     of kind: Kind, _ object: JSONObject, in view: ClusterView,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {

@@ -15,19 +15,19 @@ extension ObjectRegistry {
     if key.kind == .namespace, Self.immortalNamespaces.contains(key.name) {
       throw .forbidden(key.kind, name: key.name, reason: "this namespace may not be deleted")
     }
-    if key.kind == .priorityClass, PodClasses.system.contains(where: { $0.name == key.name }) {
+    if key.kind == .priorityClass, PodClassAdmission.system.contains(where: { $0.name == key.name }) {
       throw .forbidden(
         key.kind, name: key.name,
         reason: "this is a system priority class and cannot be deleted")
     }
     // Evictions and reconcilers, which have a field manager, must be able to replace any pod.
     if key.kind != .pod || options.disruption == nil && context.manager == nil {
-      try DeletionProtection.check(old, at: key, in: view)
+      try DeletionProtection.checkDeletionAllowed(old, at: key, in: view)
     }
     var object = old.json
     Self.markDeletion(of: old, in: &object, options, now: context.now)
     if !old.meta.isBeingDeleted { options.disruption?.setCondition(&object, at: context.now) }
-    let remainingFinalizers = Self.finalizers(of: old, options).filter {
+    let remainingFinalizers = Self.deletionFinalizers(of: old, options).filter {
       $0 != options.finalizerToRemove
     }
     if remainingFinalizers != old.meta.finalizers {
@@ -55,7 +55,7 @@ extension ObjectRegistry {
       // The final state of a pod includes its deletion timestamp. Other objects are removed
       // unchanged.
       transaction.remove(key, finalState: key.kind == .pod ? object : old.json)
-      release(old.json, at: key, into: &transaction)
+      releaseAddressesAndPorts(old.json, at: key, into: &transaction)
     }
   }
 
@@ -65,7 +65,7 @@ extension ObjectRegistry {
   private static func markDeletion(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {
-    let requested = graceSeconds(of: old, options)
+    let requested = gracePeriodSeconds(of: old, options)
     guard let deletion = old.meta.deletionTime else {
       object.metadata.deletionTimestamp = now.adding(seconds: requested)
       // Kubernetes has separate code for these two kinds, which sets only the timestamp.
@@ -84,7 +84,7 @@ extension ObjectRegistry {
 
   /// Returns the grace period. Only pods have one, and only while they are bound and not terminal
   /// (pod strategy CheckGracefulDelete).
-  private static func graceSeconds(of old: StoredObject, _ options: DeleteOptions) -> Int64 {
+  private static func gracePeriodSeconds(of old: StoredObject, _ options: DeleteOptions) -> Int64 {
     guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.isTerminal
     else { return 0 }
     let requested =
@@ -100,7 +100,7 @@ extension ObjectRegistry {
   private static let orphan = "orphan"
 
   /// Returns the object's finalizers, with the one for the propagation policy.
-  private static func finalizers(of old: StoredObject, _ options: DeleteOptions) -> [String] {
+  private static func deletionFinalizers(of old: StoredObject, _ options: DeleteOptions) -> [String] {
     guard let propagation = options.propagation else { return old.meta.finalizers }
     let others = old.meta.finalizers.filter { $0 != foreground && $0 != orphan }
     switch propagation {

@@ -10,16 +10,16 @@ extension ObjectRegistry {
 
   /// Adds the step's Event to the transaction. In a missing or terminating namespace, the Event is
   /// dropped, so that it does not block the change itself.
-  func record(
+  func recordEvent(
     _ planned: PlannedEvent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) {
-    let regarding = Self.objectKey(of: view.types.typed(planned.regarding))
+    let regarding = Self.objectKey(of: view.types.withVersionedKind(planned.regarding))
     let namespaceName = regarding.namespace.isEmpty ? "default" : regarding.namespace
     guard let namespace = view[ObjectKey(.namespace, name: namespaceName)],
       !Self.isTerminating(namespace)
     else { return }
-    let name = ObjectNames.event(of: regarding.name, &context.random)
+    let name = ObjectNames.generateEventName(of: regarding.name, &context.random)
     let key = StoreKey.object(ObjectKey(.event, namespace: namespaceName, name: name))
     let now = JSONValue.string(context.now.rfc3339)
     var involved: JSONObject = JSONObject([
@@ -34,10 +34,10 @@ extension ObjectRegistry {
       "apiVersion": .string(Kind.event.apiVersion), "kind": .string(Kind.event.name),
       "metadata": [
         "name": .string(name), "namespace": .string(namespaceName),
-        "uid": .string(ObjectNames.uid(&context.random)), "creationTimestamp": now,
+        "uid": .string(ObjectNames.generateUID(&context.random)), "creationTimestamp": now,
       ],
       "involvedObject": .object(involved), "reason": .string(planned.reason),
-      "message": .string(Self.truncated(planned.message)), "source": ["component": .string(writer)],
+      "message": .string(Self.truncatedMessage(planned.message)), "source": ["component": .string(writer)],
       "firstTimestamp": now, "lastTimestamp": now, "count": 1,
       "type": .string(planned.type.rawValue), "eventTime": nil,
       "reportingComponent": .string(writer), "reportingInstance": "",
@@ -47,7 +47,7 @@ extension ObjectRegistry {
     transaction.writes.append(.putEvent(key: key, value: event.object?.bytes ?? Bytes()))
   }
 
-  fileprivate static func truncated(_ message: String) -> String {
+  fileprivate static func truncatedMessage(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var text = ""
     var bytes = 0
@@ -70,7 +70,7 @@ extension PlannedEvent {
     guard let namespace = view[ObjectKey(.namespace, name: name)],
       !ObjectRegistry.isTerminating(namespace)
     else { return false }
-    let text = ObjectRegistry.truncated(message)
+    let text = ObjectRegistry.truncatedMessage(message)
     return !view.events(about: key.name, in: name).lazy.map { CoreV1.Event($0) }.contains {
       $0.involvedObject.uid == regarding.meta.uid && $0.reason == reason
         && (ignoringMessage || $0.message == text)

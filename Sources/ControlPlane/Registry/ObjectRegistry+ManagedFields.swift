@@ -10,7 +10,7 @@ extension ObjectRegistry {
     _ context: PlanContext, from applied: JSONObject, into object: inout JSONObject
   ) {
     guard context.manager?.operation == .apply else { return }
-    object.edit("metadata") { $0["managedFields"] = applied["metadata"]?["managedFields"] }
+    object.editMember("metadata") { $0["managedFields"] = applied["metadata"]?["managedFields"] }
   }
 
   /// Updates the managed fields if the context has a field manager. Both objects have their
@@ -28,7 +28,7 @@ extension ObjectRegistry {
     if let subresource { manager.subresource = subresource }
     switch manager.operation {
     case .update:
-      ManagedFields.record(manager, from: old, to: &new, of: kind, at: context.now)
+      ManagedFields.recordWrite(manager, from: old, to: &new, of: kind, at: context.now)
     case .apply:
       if let old { restoreManagedFieldsIfUnchanged(of: old, in: &new) }
     }
@@ -40,7 +40,7 @@ extension ObjectRegistry {
       ManagedFields.isEquivalent(before, new["metadata"]?["managedFields"])
     else { return }
     var same = new
-    same.edit("metadata") { $0["managedFields"] = before }
+    same.editMember("metadata") { $0["managedFields"] = before }
     if same == old { new = same }
   }
 }

@@ -8,7 +8,7 @@ import Schemas
 extension ObjectRegistry {
   /// Updates only the fields of a subresource. The finalize and approval subresources also update
   /// the metadata.
-  func update(
+  func updateSubresource(
     _ change: SubresourceChange, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
@@ -16,7 +16,7 @@ extension ObjectRegistry {
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
     let current = old.json.inSerializedForm(of: key.kind)
-    var object = Self.with(subresource, of: json, current, key.kind, at: context.now)
+    var object = Self.withSubresourceFields(subresource, of: json, current, key.kind, at: context.now)
     Self.copyManagedFields(context, from: json, into: &object)
     Self.updateManagedFields(context, from: current, to: &object, of: key.kind)
     let admission = context.admission
@@ -24,12 +24,12 @@ extension ObjectRegistry {
     let attempt = WriteAttempt(
       operation: .update, kind: key.kind, old: old, subresource: subresource.rawValue)
     let managedFields = object["metadata"]?["managedFields"]
-    try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) { patched in
-      patched = Self.with(subresource, of: patched, current, key.kind, at: context.now)
-      patched.edit("metadata") { $0["managedFields"] = managedFields }
+    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) { patched in
+      patched = Self.withSubresourceFields(subresource, of: patched, current, key.kind, at: context.now)
+      patched.editMember("metadata") { $0["managedFields"] = managedFields }
     }
     guard object != current else {
-      return try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+      return try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
     }
     if key.kind == .pod, object["spec"] != current["spec"] {
       object.metadata.generation = old.meta.generation &+ 1
@@ -40,7 +40,7 @@ extension ObjectRegistry {
     if subresource == .ephemeralContainers {
       try ServiceAccountAdmission.checkSecrets(of: object, replacing: current, in: view)
     }
-    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind) {
       transaction.remove(key, finalState: object)
@@ -54,50 +54,50 @@ extension ObjectRegistry {
   }
 
   /// Returns the current object with the subresource's fields from `json`.
-  private static func with(
-    _ subresource: Intent.Subresource, of json: JSONObject, _ current: JSONObject, _ kind: Kind,
+  private static func withSubresourceFields(
+    _ subresource: WriteIntent.Subresource, of json: JSONObject, _ current: JSONObject, _ kind: Kind,
     at now: WallTime
   ) -> JSONObject {
     var object = current
     switch subresource {
     case .finalize:
       precondition(kind == .namespace, "namespaces are finalized")
-      object.edit("spec") { $0["finalizers"] = json["spec"]?["finalizers"] }
+      object.editMember("spec") { $0["finalizers"] = json["spec"]?["finalizers"] }
     case .ephemeralContainers:
       precondition(kind == .pod, "pods have ephemeral containers")
-      object.edit("spec") {
+      object.editMember("spec") {
         $0["ephemeralContainers"] = json["spec"]?["ephemeralContainers"]
       }
-      Defaults.pod(&object)
+      Defaults.defaultPod(&object)
     case .resize:
       precondition(kind == .pod, "pods are resized")
-      object.edit("spec") { spec in
+      object.editMember("spec") { spec in
         spec["resources"] = json["spec"]?["resources"]
         for list in ["containers", "initContainers"] {
-          copyResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
+          copyContainerResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
         }
       }
-      Defaults.pod(&object)
+      Defaults.defaultPod(&object)
     case .approval:
-      object.edit("status") { $0["conditions"] = json["status"]?["conditions"] }
+      object.editMember("status") { $0["conditions"] = json["status"]?["conditions"] }
       SigningRequest.fillConditionTimes(of: &object, after: current, at: now)
     }
     if subresource == .finalize || subresource == .approval {
-      SubresourceMetadata.copy(from: json, into: &object)
-      if kind == .namespace { Defaults.namespaceLabel(&object) }
+      SubresourceMetadata.copyMetadata(from: json, into: &object)
+      if kind == .namespace { Defaults.addNamespaceNameLabel(&object) }
     }
     return object.inSerializedForm(of: kind)
   }
 
   struct SubresourceChange {
-    let subresource: Intent.Subresource
+    let subresource: WriteIntent.Subresource
     let old: StoredObject
     let json: JSONObject
   }
 
   /// Copies the containers' names and resources by position. Validation then rejects a list whose
   /// containers were added, removed or reordered.
-  private static func copyResources(
+  private static func copyContainerResources(
     of requested: [JSONValue], into spec: inout JSONObject, _ list: String
   ) {
     let containers = spec[list]?.array ?? []

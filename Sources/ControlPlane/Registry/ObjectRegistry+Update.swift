@@ -35,37 +35,37 @@ extension ObjectRegistry {
     }
     Self.updateManagedFields(context, from: before, to: &desired, of: key.kind)
     if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&desired) }
-    var object = Self.prepared(desired, replacing: before, of: old, rules)
+    var object = Self.prepareForUpdate(desired, replacing: before, of: old, rules)
     guard admission.admitsNoOpWrites || object != before else {
-      return Self.migrate(old, in: view, into: &transaction)
+      return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
-    let isMutated = try mutate(&desired, attempt, in: view, admission, notes: &transaction.notes) {
+    let isMutated = try runMutatingAdmission(&desired, attempt, in: view, admission, notes: &transaction.notes) {
       patched throws(Rejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
       patched = Self.withDefaults(patched, replacing: current, key.kind, rules)
       if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&patched) }
     }
     if isMutated {
-      object = Self.prepared(desired, replacing: before, of: old, rules)
+      object = Self.prepareForUpdate(desired, replacing: before, of: old, rules)
       Self.restoreManagedFieldsIfUnchanged(of: before, in: &object)
     }
     if admission.admitsNoOpWrites || isMutated, object == before {
-      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
-      return Self.migrate(old, in: view, into: &transaction)
+      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
-    before = before.withEqualQuantities(of: object, kind: key.kind)
+    before = before.adoptingEqualQuantities(of: object, kind: key.kind)
     var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
     errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind) {
-      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.remove(key, finalState: object)
-      release(before, at: key, into: &transaction)
+      releaseAddressesAndPorts(before, at: key, into: &transaction)
     } else {
-      let allocations = try allocate(
+      let allocations = try allocateAddressesAndPorts(
         for: key, &object, replacing: before, in: view, &context, &transaction)
-      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.put(key, object)
       transaction.writes += allocations
       try Self.enforceLimits(
@@ -89,7 +89,7 @@ extension ObjectRegistry {
 
   /// Returns the object to store, with its generation. `before` is the old object with its
   /// defaults.
-  private static func prepared(
+  private static func prepareForUpdate(
     _ desired: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
   ) -> JSONObject {
     var object = desired
@@ -102,13 +102,13 @@ extension ObjectRegistry {
       object.without("metadata", ignoredField), before.without("metadata", ignoredField)
     )
     let changed =
-      new != former && new != former.withEqualQuantities(of: new, kind: objectKey(of: old).kind)
+      new != former && new != former.adoptingEqualQuantities(of: new, kind: objectKey(of: old).kind)
       || objectKey(of: old).kind == .deployment
         && userAnnotations(of: object) != userAnnotations(of: before)
       || objectKey(of: old).kind == .endpointSlice
         && object.metadata.labels != before.metadata.labels
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
-    object.edit("metadata") { $0["generation"] = .number(generation) }
+    object.editMember("metadata") { $0["generation"] = .number(generation) }
     return object
   }
 
@@ -142,11 +142,11 @@ extension ObjectRegistry {
     Self.updateManagedFields(
       context, from: current, to: &object, of: key.kind, subresource: "status")
     let managedFields = object["metadata"]?["managedFields"]
-    let isMutated = try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
+    let isMutated = try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
       patched in
       rules.defaults(&patched)
       patched = Self.withStatus(of: patched, current, key.kind, at: context.now)
-      patched.edit("metadata") { $0["managedFields"] = managedFields }
+      patched.editMember("metadata") { $0["managedFields"] = managedFields }
     }
     if isMutated { Self.restoreManagedFieldsIfUnchanged(of: current, in: &object) }
     var errors =
@@ -156,12 +156,12 @@ extension ObjectRegistry {
       key.kind.custom?.errors(in: object, replacing: current, statusOnly: true, &transaction.notes)
       ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
-    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
     guard object != current else { return }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind), !Self.isReadyForRemoval(current, key.kind) {
       transaction.remove(key, finalState: object)
-      release(current, at: key, into: &transaction)
+      releaseAddressesAndPorts(current, at: key, into: &transaction)
     } else {
       transaction.put(key, object)
     }
@@ -176,9 +176,9 @@ extension ObjectRegistry {
       SigningRequest.preserveApproval(of: current, in: &object)
       SigningRequest.fillConditionTimes(of: &object, after: current, at: now)
     }
-    SubresourceMetadata.copy(
-      from: json, into: &object, keeping: SubresourceMetadata.preservedByStatus(of: kind))
-    if kind == .namespace { Defaults.namespaceLabel(&object) }
+    SubresourceMetadata.copyMetadata(
+      from: json, into: &object, keeping: SubresourceMetadata.fieldsPreservedByStatus(of: kind))
+    if kind == .namespace { Defaults.addNamespaceNameLabel(&object) }
     if let custom = kind.custom { object = custom.version.normalized(object) }
     return object.inSerializedForm(of: kind, changed: ["metadata", "status"])
   }
@@ -259,7 +259,7 @@ extension ObjectRegistry {
   /// is ignored.
   private static func restoreSystemFields(of old: JSONObject, in object: inout JSONObject) {
     let before = old.metadata
-    object.edit("metadata") { meta in
+    object.editMember("metadata") { meta in
       for name in [
         "name", "namespace", "uid", "creationTimestamp", "generation", "deletionTimestamp",
         "deletionGracePeriodSeconds",

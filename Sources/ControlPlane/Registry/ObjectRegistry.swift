@@ -27,15 +27,15 @@ public struct ObjectRegistry: Sendable {
   }
 
   /// The collections that admission reads. A component that writes API objects must watch them too.
-  public static let collections: [Collection] = [
+  public static let collections: [KeyCollection] = [
     .objects(.limitRange), .objects(.namespace), .objects(.priorityClass),
     .objects(.resourceQuota), .objects(.runtimeClass), .objects(.storageClass),
   ]
 
-  public static let ruleCollections = AdmissionRules.kinds.map(Collection.objects)
+  public static let ruleCollections = AdmissionRules.kinds.map(KeyCollection.objects)
 
   /// The collections that admission reads with this registry's settings.
-  public var admissionCollections: [Collection] {
+  public var admissionCollections: [KeyCollection] {
     Self.collections + (hasServiceAccounts ? [.objects(.serviceAccount)] : [])
       + (hasAdmissionRules ? Self.ruleCollections : [])
   }
@@ -50,7 +50,7 @@ public struct ObjectRegistry: Sendable {
     for step: Step, in view: ClusterView, context: inout PlanContext
   ) throws(Rejection) -> ObjectTransaction {
     precondition(
-      plantedBug.is(.twoPodsInOneTxn) || Self.isLegal(step),
+      plantedBug.is(.twoPodsInOneTxn) || Self.hasNoDuplicateWrites(step),
       "a step writes one object of a collection")
     var transaction = step.admittedTransaction ?? ObjectTransaction()
     defer { context.admission.notes.add(transaction.notes) }
@@ -59,18 +59,18 @@ public struct ObjectRegistry: Sendable {
       try addWrites(intent, in: view, context: &context, into: &transaction)
     }
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {
-      record(event, in: view, context: &context, into: &transaction)
+      recordEvent(event, in: view, context: &context, into: &transaction)
     }
     for guarded in step.guards {
       transaction.addCompare(.init(key: guarded.key.bytes, revision: guarded.revision))
     }
-    try WriteCheck.check(
+    try TransactionValidator.validateWrites(
       transaction, in: view, changesSpec: step.intents.contains { $0.changesSpec })
     return transaction
   }
 
   private func addWrites(
-    _ intent: Intent, in view: ClusterView, context: inout PlanContext,
+    _ intent: WriteIntent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
     switch intent {
@@ -82,7 +82,7 @@ public struct ObjectRegistry: Sendable {
       try updateStatus(old, to: json, in: view, context: context, into: &transaction)
     case .updateSubresource(let old, let json, let subresource):
       let change = SubresourceChange(subresource: subresource, old: old, json: json)
-      try update(change, in: view, context: context, into: &transaction)
+      try updateSubresource(change, in: view, context: context, into: &transaction)
     case .bind(let pod, let node):
       try bind(pod, to: node, in: view, context: context, into: &transaction)
     case .delete(let object, let options):
@@ -110,7 +110,7 @@ public struct ObjectRegistry: Sendable {
   }
 
   /// Whether the step writes each API collection and each key at most once.
-  private static func isLegal(_ step: Step) -> Bool {
+  private static func hasNoDuplicateWrites(_ step: Step) -> Bool {
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []
     return step.intents.allSatisfy { intent in

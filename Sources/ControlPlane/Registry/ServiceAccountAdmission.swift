@@ -13,7 +13,7 @@ enum ServiceAccountAdmission {
   private static let tokenSeconds: Int64 = 3607
   private static let fileMode: Int64 = 0o644
 
-  static func newPod(
+  static func admitNewPod(
     _ pod: inout CoreV1.Pod, in view: ClusterView, _ random: inout PRNG
   ) -> Rejection? {
     let meta = pod.metadata
@@ -46,14 +46,14 @@ enum ServiceAccountAdmission {
     let (meta, given) = (pod.metadata, CoreV1.Pod(pod).spec.serviceAccountName)
     // A pod that claims to be a mirror pod gets no default account.
     let name = given.isEmpty ? "default" : given
-    guard let key = PodSources.key(.serviceAccount, name, in: meta.namespace),
+    guard let key = PodConfigSources.key(.serviceAccount, name, in: meta.namespace),
       let account = view[key], let enforced = account.meta.annotations[enforceAnnotation],
       ["1", "t", "true"].contains(enforced.lowercased())
     else { return }
     let listed = CoreV1.ServiceAccount(account)
     for (list, allowed, secrets) in [
-      ("secrets", listed.secrets.map(\.name), mountedSecrets),
-      ("imagePullSecrets", listed.imagePullSecrets.map(\.name), pullSecrets),
+      ("secrets", listed.secrets.map(\.name), mountedSecretNames),
+      ("imagePullSecrets", listed.imagePullSecrets.map(\.name), pullSecretNames),
     ] {
       let added = secrets(pod).subtracting(old.map(secrets) ?? [])
       guard let secret = added.subtracting(allowed).min() else { continue }
@@ -65,13 +65,13 @@ enum ServiceAccountAdmission {
   }
 
   /// The Secrets that a pod's containers can read.
-  private static func mountedSecrets(of pod: JSONObject) -> Set<String> {
+  private static func mountedSecretNames(of pod: JSONObject) -> Set<String> {
     var pod = CoreV1.Pod(pod)
     pod.spec.imagePullSecrets = []
     return PodReferences(of: pod).secrets
   }
 
-  private static func pullSecrets(of pod: JSONObject) -> Set<String> {
+  private static func pullSecretNames(of pod: JSONObject) -> Set<String> {
     Set(CoreV1.Pod(pod).spec.imagePullSecrets.map(\.name).filter { !$0.isEmpty })
   }
 
@@ -80,12 +80,12 @@ enum ServiceAccountAdmission {
     in spec: inout CoreV1.PodSpec, controller: String?, _ random: inout PRNG
   ) {
     let existing = spec.volumes.map(\.name).first { $0.hasPrefix(volumePrefix) }
-    var name = existing ?? ObjectNames.generated(volumePrefix, &random)
+    var name = existing ?? ObjectNames.generateName(volumePrefix, &random)
     if existing == nil, let controller {
       // With the same name, the pods of a controller have identical containers, which caches can
       // share.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
-      name = ObjectNames.generated(volumePrefix, &seeded)
+      name = ObjectNames.generateName(volumePrefix, &seeded)
     }
     var isMounted = false
     let mount = CoreV1.VolumeMount {
@@ -104,7 +104,7 @@ enum ServiceAccountAdmission {
   private static func tokenVolume(_ name: String) -> JSONValue {
     let token: JSONValue = ["expirationSeconds": .number(tokenSeconds), "path": "token"]
     let certificates: JSONValue = [
-      "name": .string(PodSources.rootCertificates), "items": [["key": "ca.crt", "path": "ca.crt"]],
+      "name": .string(PodConfigSources.rootCertificates), "items": [["key": "ca.crt", "path": "ca.crt"]],
     ]
     let field: JSONValue = ["apiVersion": "v1", "fieldPath": "metadata.namespace"]
     return [
@@ -126,7 +126,7 @@ extension ObjectRegistry {
 
   /// Returns the `default` service account if a new pod needs it and its namespace does not have it
   /// yet.
-  public func awaitedAccount(
+  public func missingServiceAccount(
     of object: JSONObject, _ kind: Kind, in namespace: String, _ view: ClusterView
   ) -> ObjectKey? {
     guard hasServiceAccounts, kind == .pod, view[ObjectKey(.namespace, name: namespace)] != nil

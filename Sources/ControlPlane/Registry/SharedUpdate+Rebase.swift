@@ -8,13 +8,13 @@ extension SharedUpdate {
   /// Returns `latest` with this update applied, or nil if the update must be recomputed.
   public func rebased(onto latest: JSONObject) -> JSONObject? {
     guard case .grant = key else { return QuotaAdmission.rebase(self, onto: latest) }
-    func pods(_ grant: JSONObject) -> Set<String> {
+    func grantedPodUIDs(_ grant: JSONObject) -> Set<String> {
       Set((grant["pods"]?.array ?? []).compactMap(\.string))
     }
-    let (before, after) = (pods(old), pods(new))
+    let (before, after) = (grantedPodUIDs(old), grantedPodUIDs(new))
     guard before.isSubset(of: after) else { return nil }
     var rebased = latest
-    rebased["pods"] = .strings(pods(latest).union(after.subtracting(before)).sorted())
+    rebased["pods"] = .strings(grantedPodUIDs(latest).union(after.subtracting(before)).sorted())
     return rebased
   }
 }

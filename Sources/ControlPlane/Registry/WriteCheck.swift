@@ -10,7 +10,7 @@ public import ReconcilerKit
 /// wrappers (a list, a table, a watch event, an admission review, a desired pod) and for later
 /// additions (a status, a deletion timestamp). A stored object that already exceeds a limit can be
 /// written as long as it does not exceed it further.
-public enum WriteCheck {
+public enum TransactionValidator {
   /// The maximum nesting depth of an API object.
   static let depthMax = 240
   /// The maximum length of a new object's key. Its name must fit in a URL when percent-encoded.
@@ -20,7 +20,7 @@ public enum WriteCheck {
 
   /// Throws if a write is unreadable or exceeds a limit. `changesSpec` is true for a create or an
   /// update, which must leave a larger margin than a status update or a binding.
-  public static func check(
+  public static func validateWrites(
     _ transaction: ObjectTransaction, in view: ClusterView, changesSpec: Bool
   ) throws(Rejection) {
     for write in transaction.writes {
@@ -28,7 +28,7 @@ public enum WriteCheck {
       case .put(let key, let value), .putEvent(let key, let value):
         try checkKey(key)
         let json = transaction.writtenObjects.first { $0.value == value }?.json
-        if let json, JSONValue.object(json).isPlainlyReadable(depthMax: depthMax) { continue }
+        if let json, JSONValue.object(json).isKnownToParse(depthMax: depthMax) { continue }
         try checkSyntax(of: value, at: key, in: view)
       case .delete: break
       }
@@ -66,7 +66,7 @@ public enum WriteCheck {
   ) throws(Rejection) {
     if case .record = key { return }
     // A text with an outline is valid and shallow, and the outline is much cheaper than parsing.
-    if value.isEmpty || JSONOutline(value) != nil { return }
+    if value.isEmpty || JSONMemberOffsets(value) != nil { return }
     var options = JSONOptions()
     if case .object(let object) = key {
       // A ControllerRevision wraps the pod template of another object.
@@ -115,7 +115,7 @@ public enum WriteCheck {
       "Request entity too large: \(key.kind.plural) \"\(key.name)\" has \(value.count) bytes "
       + "including defaults and metadata.managedFields; the limit is \(limit)"
     throw .denied(
-      Denial(status: ["code": 413, "reason": "RequestEntityTooLarge", "message": .string(message)]))
+      AdmissionDenial(status: ["code": 413, "reason": "RequestEntityTooLarge", "message": .string(message)]))
   }
 }
 
@@ -130,7 +130,7 @@ extension JSONValue {
   }
 }
 
-extension Intent {
+extension WriteIntent {
   var changesSpec: Bool {
     if case .create = self { return true }
     if case .update = self { return true }

@@ -10,12 +10,12 @@ import Linux
 ///
 /// An empty file in `partial` records each verified download: `<digest>.public` or
 /// `<digest>.<hash of the repository>`. It covers blobs whose image is not in the catalog yet.
-struct BlobAccess {
+struct BlobReusePolicy {
   private let directory: ImageDirectory
   private let digest: ContentDigest
-  private let route: PullPlan.Route
+  private let route: PullPlan.EndpointWithCredential
 
-  init(to digest: ContentDigest, in directory: ImageDirectory, on route: PullPlan.Route) {
+  init(to digest: ContentDigest, in directory: ImageDirectory, on route: PullPlan.EndpointWithCredential) {
     self.directory = directory
     self.digest = digest
     self.route = route
@@ -29,10 +29,10 @@ struct BlobAccess {
 
   /// Whether the blob is cached and this pull may use it.
   func isReusable() throws(ImageError) -> Bool {
-    guard Files.exists(directory.blob(digest)) else { return false }
+    guard Files.exists(directory.blobPath(digest)) else { return false }
     if Files.exists(stem + ".public") || Files.exists(stem + "." + repository) { return true }
     let fingerprints = route.secret.map { [$0.fingerprint] } ?? []
-    return try directory.catalog().images.contains { image in
+    return try directory.readCatalog().images.contains { image in
       (image.repository == route.name.repository || image.allowsAccess(fingerprints: fingerprints))
         && image.contents.contains(digest)
     }

@@ -4,7 +4,7 @@ import ImageStoreCore
 import Linux
 
 /// A partially written blob, with the running hash of its content.
-final class BlobDraft {
+final class PartialBlob {
   private(set) var sizeBytes: Int64 = 0
   private let path: String
   private let file: FileDescriptor
@@ -19,7 +19,7 @@ final class BlobDraft {
   }
 
   /// Resumes after the content that an earlier attempt left in the file.
-  func resume() throws { try file.forEachChunk(addToHash) }
+  func resumeFromExistingContent() throws { try file.forEachChunk(addToHash) }
 
   func append(_ chunk: Bytes) throws(Errno) {
     try file.write(chunk, at: UInt64(sizeBytes))
@@ -32,8 +32,8 @@ final class BlobDraft {
   }
 
   /// Finishes writing. The draft must then be published or reset.
-  func finish() -> Descriptor {
-    Descriptor(digest: ContentDigest(sha256: hash.finish()), sizeBytes: sizeBytes)
+  func finish() -> BlobDescriptor {
+    BlobDescriptor(digest: ContentDigest(sha256: hash.finish()), sizeBytes: sizeBytes)
   }
 
   func publish(as target: String) throws(Errno) {

@@ -14,7 +14,7 @@ extension FileDescriptor {
     while case let chunk = try read(Self.chunkBytes), !chunk.isEmpty { try body(chunk) }
   }
 
-  func compression() throws(Errno) -> Compression? {
+  func detectCompression() throws(Errno) -> Compression? {
     Compression(magic: try read(Compression.magicBytes, at: 0))
   }
 
@@ -28,7 +28,7 @@ extension FileDescriptor {
       try reader.receive(chunk, into: &events)
       for event in events { try handle(event) }
     }
-    if let name = try compression()?.rawValue {
+    if let name = try detectCompression()?.rawValue {
       let program = try HostProgram(name, package: name)
       if let failure = try program.run(["-dc"], input: rawValue, output: receive) {
         throw ImageError.malformed("the compressed tar archive", reason: failure)

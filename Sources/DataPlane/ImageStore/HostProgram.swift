@@ -12,7 +12,7 @@ struct HostProgram {
   /// missing.
   init(_ name: String, package: String? = nil) throws(ImageError) {
     let directories = (Machine.environmentValue("PATH") ?? "") + ":" + Self.defaultSearchPath
-    guard let found = Process.find(name, path: directories) else {
+    guard let found = Process.findExecutable(name, path: directories) else {
       let advice = package.map { "; install it with 'apt-get install \($0)'" } ?? ""
       throw .host(action: "find \(name)", reason: "program not found" + advice)
     }
@@ -45,7 +45,7 @@ struct HostProgram {
   }
 
   /// Returns the lines that the program prints, or none if it fails.
-  func lines(_ arguments: String...) throws -> [Substring] {
+  func outputLines(_ arguments: String...) throws -> [Substring] {
     var output = ByteBuffer()
     let failure = try run(arguments) { output.write($0) }
     return failure == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []

@@ -3,10 +3,10 @@ import ImageStoreCore
 import Linux
 
 /// The file tree of an image that is built from host files, keyed by path within the image.
-struct HostTree {
-  private var nodes: [TarPath: Node] = [:]
+struct HostImageFileTree {
+  private var nodes: [TarPath: FileNode] = [:]
 
-  private enum Node {
+  private enum FileNode {
     case directory(mode: UInt32)
     case link(to: String)
     case text(String)
@@ -49,31 +49,31 @@ struct HostTree {
     }
     let name = TarPath(program.path).name.text
     insert(.copy(of: program.path, mode: 0o755), at: "usr/bin/" + name)
-    for library in try Self.libraries(of: program) + Self.loader(of: program) {
+    for library in try Self.sharedLibraryPaths(of: program) + Self.dynamicLoaderPaths(of: program) {
       insert(.copy(of: library, mode: 0o755), at: library)
     }
     guard name == Self.busybox else { return }
-    for applet in try program.lines("--list") where nodes[TarPath("usr/bin/" + applet)] == nil {
+    for applet in try program.outputLines("--list") where nodes[TarPath("usr/bin/" + applet)] == nil {
       insert(.link(to: name), at: "usr/bin/" + applet)
     }
   }
 
-  func write(to output: TarOutput) throws {
+  func writeTar(to output: TarOutput) throws {
     for (path, node) in nodes.sorted(by: { $0.key.parts.lexicographicallyPrecedes($1.key.parts) }) {
       switch node {
-      case .directory(let mode): try output.write(TarWriter.directory(path, mode: mode))
-      case .link(let target): try output.write(TarWriter.link(path, to: target))
-      case .text(let text): try output.add(path.description, contents: Bytes(text))
-      case .copy(let source, let mode): try output.add(path.description, copyOf: source, mode: mode)
+      case .directory(let mode): try output.write(TarWriter.directoryHeader(path, mode: mode))
+      case .link(let target): try output.write(TarWriter.symbolicLinkHeader(path, to: target))
+      case .text(let text): try output.addFile(path.description, contents: Bytes(text))
+      case .copy(let source, let mode): try output.addFile(path.description, copyOf: source, mode: mode)
       }
     }
     try output.write(TarWriter.endOfArchive)
   }
 
   /// Returns the dynamic loader, if any. `ldd` omits it for a program that needs no library.
-  private static func loader(of program: HostProgram) throws -> [String] {
+  private static func dynamicLoaderPaths(of program: HostProgram) throws -> [String] {
     let file = try Files.open(program.path, .read)
-    guard let path = try ELFProgram.interpreter(read: { try file.read($0, at: $1) }) else {
+    guard let path = try ELFProgram.interpreterPath(read: { try file.read($0, at: $1) }) else {
       return []
     }
     guard Files.exists(path) else {
@@ -85,8 +85,8 @@ struct HostTree {
   }
 
   /// Returns the shared libraries that `ldd` lists. A static program or a script has none.
-  private static func libraries(of program: HostProgram) throws -> [String] {
-    try HostProgram("ldd", package: "libc-bin").lines(program.path).compactMap { line in
+  private static func sharedLibraryPaths(of program: HostProgram) throws -> [String] {
+    try HostProgram("ldd", package: "libc-bin").outputLines(program.path).compactMap { line in
       let fields = line.split(whereSeparator: \.isWhitespace)
       guard !line.hasSuffix("not found") else {
         throw ImageError.host(
@@ -96,7 +96,7 @@ struct HostTree {
     }
   }
 
-  private mutating func insert(_ node: Node, at text: String) {
+  private mutating func insert(_ node: FileNode, at text: String) {
     var path = TarPath(text)
     if let top = path.parts.first, Self.mergedUsrDirectories.contains(top.text) {
       path = TarPath("usr/" + text)

@@ -7,23 +7,23 @@ extension ImageDirectory {
   /// command is the first program, or `sh` if that is busybox. Identical files produce an identical
   /// image.
   @discardableResult
-  public func build(
+  public func buildImage(
     _ name: ImageReference, fromHost programs: [String]
   ) throws(ImageError) -> StoredImage {
     precondition(!programs.isEmpty, "an image is built of at least one program")
     return try withWorkspace(to: "build the image") { workspace in
-      var tree = HostTree()
+      var tree = HostImageFileTree()
       for program in programs { try tree.add(HostProgram(program)) }
-      let draft = try BlobDraft(workspace.uniquePath())
-      try tree.write(to: TarOutput(write: draft.append))
-      let layer = try workspace.store(draft)
+      let draft = try PartialBlob(workspace.uniquePath())
+      try tree.writeTar(to: TarOutput(write: draft.append))
+      let layer = try workspace.storeBlob(draft)
       let first = TarPath(programs[0]).name.text
       let configuration = ImageConfiguration(
-        diffID: layer.digest, command: [first == HostTree.busybox ? "sh" : first],
+        diffID: layer.digest, command: [first == HostImageFileTree.busybox ? "sh" : first],
         environment: ["PATH=" + HostProgram.defaultSearchPath])
       let manifest = try workspace.storeManifest(
-        configuration: workspace.store(configuration.encoded), layers: [layer])
-      return try ImageInstaller(workspace: workspace).add(manifest, as: name)
+        configuration: workspace.storeBlob(configuration.encoded), layers: [layer])
+      return try ImageInstaller(workspace: workspace).installImage(manifest, as: name)
     }
   }
 }

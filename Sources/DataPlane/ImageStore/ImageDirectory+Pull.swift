@@ -18,7 +18,7 @@ extension ImageDirectory {
         return try withWorkspace(to: "store the image") { workspace in
           if let image = try revalidateCachedImage(name, at: registry, workspace) { return image }
           return try ImageInstaller(workspace: workspace, registry: registry, observer: observer)
-            .add(resolve(name, at: registry, workspace), as: name)
+            .installImage(resolveManifest(name, at: registry, workspace), as: name)
         }
       } catch {
         try plan.handleFailure(error)
@@ -28,16 +28,16 @@ extension ImageDirectory {
 
   /// Returns the top-level manifest. The registry is contacted even for a cached digest, because
   /// its response proves access to the image.
-  private func resolve(
-    _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
-  ) throws -> Descriptor {
-    let draft = try BlobDraft(workspace.uniquePath())
+  private func resolveManifest(
+    _ name: ImageReference, at registry: RegistrySession, _ workspace: ImageWorkspace
+  ) throws -> BlobDescriptor {
+    let draft = try PartialBlob(workspace.uniquePath())
     let reportedDigest = try registry.fetch(
-      .manifest(name.version), into: draft, bytesMax: Int64(Descriptor.documentBytesMax))
-    let topLevel = try workspace.store(draft)
-    try BlobAccess(to: topLevel.digest, in: self, on: registry.route).recordDownload()
+      .manifest(name.version), into: draft, bytesMax: Int64(BlobDescriptor.documentBytesMax))
+    let topLevel = try workspace.storeBlob(draft)
+    try BlobReusePolicy(to: topLevel.digest, in: self, on: registry.route).recordDownload()
     // Parse first, because a schema 1 manifest never matches the digest that the registry reports.
-    _ = try ImageManifest.read(readDocument(topLevel.digest), for: .host)
+    _ = try ImageManifest.parse(readDocument(topLevel.digest), for: .host)
     if let reportedDigest, reportedDigest != topLevel.digest {
       throw ImageError.wrongDigest(expected: reportedDigest, actual: topLevel.digest)
     }
@@ -47,17 +47,17 @@ extension ImageDirectory {
   /// Returns the cached image if a HEAD request confirms that the name still has its digest. Docker
   /// Hub counts only GET requests toward its rate limit.
   private func revalidateCachedImage(
-    _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
+    _ name: ImageReference, at registry: RegistrySession, _ workspace: ImageWorkspace
   ) throws -> StoredImage? {
-    guard let image = try catalog().image(named: name), !image.isImported,
-      try registry.digest(of: name.version) == image.digest,
+    guard let image = try readCatalog().image(named: name), !image.isImported,
+      try registry.fetchManifestDigest(of: name.version) == image.digest,
       // Only a GET request proves that other credentials have access to a private image.
       image.allowsAccess(fingerprints: registry.usedSecret.map { [$0.fingerprint] } ?? [])
     else { return nil }
-    try workspace.claim(image.contents)
+    try workspace.protectFromCollection(image.contents)
     // A full pull restores missing files, or an image that was removed in the meantime.
-    let files = ([image.manifest, image.id] + image.layers).map(blob) + image.diffIDs.map(layer)
-    guard files.allSatisfy(Files.exists), try catalog().image(named: name) == image else {
+    let files = ([image.manifest, image.id] + image.layers).map(blobPath) + image.diffIDs.map(layerPath)
+    guard files.allSatisfy(Files.exists), try readCatalog().image(named: name) == image else {
       return nil
     }
     try markUsed(image.id)
@@ -79,7 +79,7 @@ extension RegistrySettings {
     }
     var settings = try RegistrySettings(text ?? Bytes(), file: path)
     // As in k3s, a variable with this prefix applies only to image pulls.
-    settings.proxies = HTTPProxies {
+    settings.proxies = HTTPProxySettings {
       Machine.environmentValue("CONTAINERD_" + $0) ?? Machine.environmentValue($0)
     }
     if let cluster {

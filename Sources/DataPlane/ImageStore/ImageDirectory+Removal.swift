@@ -9,18 +9,18 @@ extension ImageDirectory {
   /// Removes a tag or an image (see `ImageCatalog.remove`), and the layers that no other image
   /// needs. If the image is in use, `describe` converts the holder's directory to a name for the
   /// error message.
-  public func remove(_ name: String, describe: (String) -> String) throws(ImageError) {
-    guard try !catalog().images.isEmpty else { throw .unknownImage(name) }
-    try trying(to: "remove \(name)") {
-      try updateCatalog { try $0.remove(name, holders: holders().mapValues(describe)) }
+  public func removeTagOrImage(_ name: String, describe: (String) -> String) throws(ImageError) {
+    guard try !readCatalog().images.isEmpty else { throw .unknownImage(name) }
+    try withImageErrors(to: "remove \(name)") {
+      try updateCatalog { try $0.removeTagOrImage(name, holders: pruneAndListHolders().mapValues(describe)) }
       try removeUnreferencedFiles()
     }
   }
 
   /// Removes the temporary files of interrupted pulls and builds.
-  public func removeLeftovers() throws(ImageError) {
+  public func removeTemporaryFiles() throws(ImageError) {
     guard Files.exists(work) else { return }
-    try trying(to: "remove temporary files") { try removeUnreferencedFiles() }
+    try withImageErrors(to: "remove temporary files") { try removeUnreferencedFiles() }
   }
 
   /// Removes temporary files and, if the disk is too full, the least recently used images.
@@ -29,14 +29,14 @@ extension ImageDirectory {
     isUrgent: Bool, policy: ImageCollectionPolicy
   ) throws(ImageError) -> [StoredImage] {
     guard Files.exists(work) else { return [] }
-    return try trying(to: "garbage collect images") {
+    return try withImageErrors(to: "garbage collect images") {
       let isTooFull = try isUrgent || policy.shouldStart(atUsedPercent: diskUsePercent())
-      _ = try locked(holders)
+      _ = try withLock(pruneAndListHolders)
       try removeUnreferencedFiles(olderThan: isTooFull ? nil : Self.leftoverAgeMax)
       var evicted: [StoredImage] = []
       while isTooFull, try isUrgent || policy.shouldContinue(atUsedPercent: diskUsePercent()),
         let image = try updateCatalog({
-          try $0.evict(idleTimes: idleTimes(of: $0.images), policy: policy)
+          try $0.evictLeastRecentlyUsed(idleTimes: idleTimes(of: $0.images), policy: policy)
         })
       {
         evicted.append(image)
@@ -49,9 +49,9 @@ extension ImageDirectory {
   /// Removes all files that neither the catalog nor an active workspace needs, except those newer
   /// than `minimumAge`.
   func removeUnreferencedFiles(olderThan minimumAge: Duration? = nil) throws {
-    let abandoned = try locked {
+    let abandoned = try withLock {
       var (needed, abandoned) = try readWorkspaces()
-      needed.formUnion(try catalog().images.flatMap(\.contents).map(\.hex))
+      needed.formUnion(try readCatalog().images.flatMap(\.contents).map(\.hex))
       // An image directory from an earlier release has no `directories` and no `metadata`.
       for parent in [partial, blobs, layers, directories, metadata] where Files.exists(parent) {
         // Names in `partial` may have a suffix after the digest; see `BlobAccess`.
@@ -59,7 +59,7 @@ extension ImageDirectory {
           let path = parent + "/" + name
           if let minimumAge, try age(of: path) < minimumAge { continue }
           if parent == layers || parent == metadata {
-            let trashPath = Workspace.uniquePath(in: work)
+            let trashPath = ImageWorkspace.uniquePath(in: work)
             try Files.rename(path, to: trashPath)
             abandoned.append(trashPath)
           } else {
@@ -83,7 +83,7 @@ extension ImageDirectory {
       do throws(Errno) {
         if try Files.open(path, [.read, .directory]).tryLock(exclusive: false) {
           found.abandoned.append(path)
-        } else if let claims = try Files.read(path + "/" + Workspace.claimsName).utf8 {
+        } else if let claims = try Files.read(path + "/" + ImageWorkspace.claimsName).utf8 {
           found.claims.formUnion(claims.split(byte: "\n").map(String.init))
         }
       } catch {
@@ -96,7 +96,7 @@ extension ImageDirectory {
 
   /// Returns one holder for each image in use, and removes the holds of holders that no longer
   /// exist. The caller must hold the lock.
-  private func holders() throws -> [ContentDigest: String] {
+  private func pruneAndListHolders() throws -> [ContentDigest: String] {
     var holders: [ContentDigest: String] = [:]
     for name in try Files.list(holds) {
       guard let id = ContentDigest("sha256:" + name.prefix { $0 != "-" }) else { continue }
@@ -105,17 +105,17 @@ extension ImageDirectory {
         holders[id] = try Files.linkTarget(link)
       } else {
         try Files.remove(link)
-        if Files.exists(blob(id)) { try markUsed(id) }
+        if Files.exists(blobPath(id)) { try markUsed(id) }
       }
     }
     return holders
   }
 
   private func idleTimes(of images: [StoredImage]) throws -> [ContentDigest: Duration] {
-    let held = try holders()
+    let held = try pruneAndListHolders()
     var times: [ContentDigest: Duration] = [:]
     for image in images where held[image.id] == nil {
-      times[image.id] = try age(of: blob(image.id))
+      times[image.id] = try age(of: blobPath(image.id))
     }
     return times
   }
@@ -126,7 +126,7 @@ extension ImageDirectory {
   }
 
   private func diskUsePercent() throws(Errno) -> Double {
-    let space = try Files.space(path)
+    let space = try Files.fileSystemSpace(path)
     guard space.totalBytes > 0 else { return 0 }
     return 100 - 100 * Double(space.availableBytes) / Double(space.totalBytes)
   }

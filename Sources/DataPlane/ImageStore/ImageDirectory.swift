@@ -34,21 +34,21 @@ public struct ImageDirectory: Sendable {
   var work: String { path + "/work" }
 
   /// Returns the path of a manifest, a configuration or a compressed layer.
-  public func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
-  func layer(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
-  func directoriesFile(_ diffID: ContentDigest) -> String { directories + "/" + diffID.hex }
-  func metadataLayer(_ id: ContentDigest) -> String { metadata + "/" + id.hex }
+  public func blobPath(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
+  func layerPath(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
+  func directoriesFilePath(_ diffID: ContentDigest) -> String { directories + "/" + diffID.hex }
+  func metadataLayerPath(_ id: ContentDigest) -> String { metadata + "/" + id.hex }
 
-  public func catalog() throws(ImageError) -> ImageCatalog {
+  public func readCatalog() throws(ImageError) -> ImageCatalog {
     guard
-      let bytes = try trying(
+      let bytes = try withImageErrors(
         to: "read the list of local images", { try Files.readIfPresent(catalogFile) })
     else { return ImageCatalog() }
     do throws(ImageError) {
       return try ImageCatalog(bytes, file: catalogFile)
     } catch {
       // The spare file holds a copy of the last catalog that was written.
-      let spare = try trying(to: "read the list of local images") {
+      let spare = try withImageErrors(to: "read the list of local images") {
         try Files.readIfPresent(catalogFile + ".spare")
       }
       return try ImageCatalog(spare ?? bytes, file: catalogFile)
@@ -56,23 +56,23 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Protects the image that `choose` returns from removal while the path `holder` exists.
-  func hold(
+  func holdImage(
     for holder: String, _ choose: (ImageCatalog) -> StoredImage?
   ) throws(ImageError) -> LocalImage? {
     guard Files.exists(catalogFile) else { return nil }
-    return try trying(to: "mark the image as in use") {
-      try locked {
-        guard let image = choose(try catalog()) else { return nil }
+    return try withImageErrors(to: "mark the image as in use") {
+      try withLock {
+        guard let image = choose(try readCatalog()) else { return nil }
         let link = "\(holds)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
         do throws(Errno) {
-          try Files.makeLink(link, to: holder)
+          try Files.makeSymbolicLink(link, to: holder)
         } catch {
           guard error == .exists else { throw error }
         }
         try markUsed(image.id)
-        var local = try ImageConfiguration(readDocument(image.id)).localImage(
-          image, layerPath: layer)
-        if Files.exists(metadataLayer(image.id)) { local.layers.append(metadataLayer(image.id)) }
+        var local = try ImageConfiguration(readDocument(image.id)).makeLocalImage(
+          image, layerPath: layerPath)
+        if Files.exists(metadataLayerPath(image.id)) { local.layers.append(metadataLayerPath(image.id)) }
         return local
       }
     }
@@ -80,13 +80,13 @@ public struct ImageDirectory: Sendable {
 
   /// Records the last use of an image as the modification time of its configuration file.
   func markUsed(_ id: ContentDigest) throws(Errno) {
-    try Files.setTimes(blob(id), seconds: Machine.wallTime().milliseconds / 1000)
+    try Files.setTimes(blobPath(id), seconds: Machine.wallTime().milliseconds / 1000)
   }
 
   /// Reads a blob that is small enough to be a manifest or a configuration.
   func readDocument(_ digest: ContentDigest) throws(Errno) -> Bytes {
-    let file = try Files.open(blob(digest), .read)
-    return try file.read(min(Int(file.status().size), Descriptor.documentBytesMax), at: 0)
+    let file = try Files.open(blobPath(digest), .read)
+    return try file.read(min(Int(file.status().size), BlobDescriptor.documentBytesMax), at: 0)
   }
 
   /// Creates the directories. They are private, because layers contain devices and setuid programs.
@@ -96,7 +96,7 @@ public struct ImageDirectory: Sendable {
     }
   }
 
-  func locked<Value>(_ body: () throws -> Value) throws -> Value {
+  func withLock<Value>(_ body: () throws -> Value) throws -> Value {
     let lock = try Files.open(path + "/lock", [.write, .create])
     try lock.lock()
     let value = try body()
@@ -106,11 +106,11 @@ public struct ImageDirectory: Sendable {
 
   /// Changes the catalog under the lock, and writes it if it differs.
   func updateCatalog<Value>(_ change: (inout ImageCatalog) throws -> Value) throws -> Value {
-    try locked {
-      let before = try catalog()
+    try withLock {
+      let before = try readCatalog()
       var after = before
       let value = try change(&after)
-      if after != before { try write(after.encoded) }
+      if after != before { try writeCatalog(after.encoded) }
       return value
     }
   }
@@ -118,7 +118,7 @@ public struct ImageDirectory: Sendable {
   /// Replaces the catalog file. Removing an image must work on a full disk, so the new catalog is
   /// written to a preallocated spare file, and a new spare file reuses the space of the old
   /// catalog.
-  private func write(_ catalog: Bytes) throws(Errno) {
+  private func writeCatalog(_ catalog: Bytes) throws(Errno) {
     let spare = catalogFile + ".spare"
     try Files.syncDirectory(blobs)
     try Files.syncDirectory(layers)
@@ -136,7 +136,7 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Runs `body` and converts system errors to `ImageError`. Called at the module's entry points.
-  func trying<Value>(to action: String, _ body: () throws -> Value) throws(ImageError) -> Value {
+  func withImageErrors<Value>(to action: String, _ body: () throws -> Value) throws(ImageError) -> Value {
     do {
       return try body()
     } catch let error as ImageError {

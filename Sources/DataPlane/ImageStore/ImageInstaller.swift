@@ -5,7 +5,7 @@ import Linux
 /// Adds a pulled, loaded or built image to the image directory, in this order: index, manifest,
 /// configuration, layers, catalog entry. Only missing parts are fetched and unpacked.
 struct ImageInstaller: Sendable {
-  let workspace: Workspace
+  let workspace: ImageWorkspace
   /// Nil for an import, whose blobs are already stored.
   var registry: RegistrySession?
   var observer: LayerProgress.Observer = { _ in }
@@ -16,18 +16,18 @@ struct ImageInstaller: Sendable {
   private var directory: ImageDirectory { workspace.directory }
 
   /// Adds the image whose index or manifest is `topLevel`.
-  func add(_ topLevel: Descriptor, as name: ImageReference) throws -> StoredImage {
+  func installImage(_ topLevel: BlobDescriptor, as name: ImageReference) throws -> StoredImage {
     if case .digest(let expected) = name.version, expected != topLevel.digest {
       throw ImageError.wrongDigest(expected: expected, actual: topLevel.digest)
     }
-    let (digest, manifest) = try manifest(from: topLevel)
+    let (digest, manifest) = try fetchPlatformManifest(from: topLevel)
     let configuration = try fetchDocument(
       manifest.configuration, .blob(manifest.configuration.digest))
     let diffIDs = try ImageConfiguration(configuration).diffIDs(of: manifest, on: .host)
     var image = StoredImage(
       name, digest: topLevel.digest, manifest: digest, blobs: manifest, diffIDs: diffIDs)
-    try workspace.claim(image.contents)
-    try install(manifest.layers, of: image)
+    try workspace.protectFromCollection(image.contents)
+    try installLayers(manifest.layers, of: image)
     image.isImported = registry == nil
     image.fingerprints = registry?.usedSecret.map { [$0.fingerprint] } ?? []
     try directory.markUsed(image.id)
@@ -35,10 +35,10 @@ struct ImageInstaller: Sendable {
     return image
   }
 
-  private func manifest(from topLevel: Descriptor) throws -> (ContentDigest, ImageManifest) {
+  private func fetchPlatformManifest(from topLevel: BlobDescriptor) throws -> (ContentDigest, ImageManifest) {
     var blob = topLevel
     for _ in 0...Self.indexDepthMax {
-      switch try ImageManifest.read(
+      switch try ImageManifest.parse(
         fetchDocument(blob, .manifest(.digest(blob.digest))), for: .host)
       {
       case .manifest(let manifest): return (blob.digest, manifest)
@@ -48,49 +48,49 @@ struct ImageInstaller: Sendable {
     throw ImageError.malformed("the image index", reason: "it is nested too deeply")
   }
 
-  private func fetchDocument(_ blob: Descriptor, _ resource: RegistryFetch.Resource) throws -> Bytes
+  private func fetchDocument(_ blob: BlobDescriptor, _ resource: RegistryFetch.Resource) throws -> Bytes
   {
-    guard blob.sizeBytes <= Descriptor.documentBytesMax else {
+    guard blob.sizeBytes <= BlobDescriptor.documentBytesMax else {
       throw ImageError.malformed(resource.description, reason: "it is too large")
     }
-    try workspace.claim([blob.digest])
+    try workspace.protectFromCollection([blob.digest])
     try ensureBlob(blob, resource) { _ in }
     return try directory.readDocument(blob.digest)
   }
 
-  private func install(_ blobs: [Descriptor], of image: StoredImage) throws {
+  private func installLayers(_ blobs: [BlobDescriptor], of image: StoredImage) throws {
     let installation = try LayerInstallation(of: image, in: workspace)
     let progress = Guarded(blobs.map { LayerProgress(blob: $0) })
-    try inParallel(blobs.indices, threads: Self.parallelLayersMax) { index in
+    try forEachInParallel(blobs.indices, threads: Self.parallelLayersMax) { index in
       let blob = blobs[index]
-      func report(_ received: Int64, isUnpacked: Bool = false) {
-        progress.with { layers in
+      func reportProgress(_ received: Int64, isUnpacked: Bool = false) {
+        progress.withLock { layers in
           layers[index] = LayerProgress(blob: blob, receivedBytes: received, isUnpacked: isUnpacked)
           observer(layers)
         }
       }
-      try ensureBlob(blob, .blob(blob.digest)) { report($0) }
-      report(blob.sizeBytes)
+      try ensureBlob(blob, .blob(blob.digest)) { reportProgress($0) }
+      reportProgress(blob.sizeBytes)
       try installation.unpack(layer: index)
-      report(blob.sizeBytes, isUnpacked: true)
+      reportProgress(blob.sizeBytes, isUnpacked: true)
     }
     try installation.commit()
   }
 
   private func ensureBlob(
-    _ blob: Descriptor, _ resource: RegistryFetch.Resource, progress: (Int64) -> Void
+    _ blob: BlobDescriptor, _ resource: RegistryFetch.Resource, progress: (Int64) -> Void
   ) throws {
-    let target = directory.blob(blob.digest)
+    let target = directory.blobPath(blob.digest)
     guard let registry else {
       if Files.exists(target) { return }
       throw ImageError.malformed("the archive", reason: "no file has the digest \(blob.digest)")
     }
-    let access = BlobAccess(to: blob.digest, in: directory, on: registry.route)
+    let access = BlobReusePolicy(to: blob.digest, in: directory, on: registry.route)
     if try access.isReusable() { return }
-    let draft = try BlobDraft(access.draftPath)
+    let draft = try PartialBlob(access.draftPath)
     // Another pull may have fetched the blob while this one waited for the temporary file.
     if try access.isReusable() { return }
-    try draft.resume()
+    try draft.resumeFromExistingContent()
     while true {
       let resumedBytes = draft.sizeBytes
       if resumedBytes < blob.sizeBytes {

@@ -19,22 +19,22 @@ public final class ImageService {
   /// Has one thread, so a garbage collection finishes only after all earlier ones.
   private let garbageCollectionPool: WorkerPool
   /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
-  private var pulls: [Pull: [Client]] = [:]
+  private var pulls: [PullKey: [ImageRequester]] = [:]
   public var collectionPolicy = ImageCollectionPolicy()
   private var isCollecting = false
   private var isClosed = false
   /// Returns the node's credentials for an image. It runs on a pull thread, and may block.
   public var credentials: @Sendable (ImageReference) -> ProvidedCredentials = { _ in .init() }
 
-  private struct Pull: Hashable {
+  private struct PullKey: Hashable {
     let name: ImageReference
     let secrets: [Bytes]
   }
 
-  private struct Client {
+  private struct ImageRequester {
     let holder: String
     let progress: (PullProgress) -> Void
-    let completion: (ImageOutcome) -> Void
+    let completion: (ImageRequestResult) -> Void
   }
 
   private static let parallelPullsMax = 8
@@ -47,7 +47,7 @@ public final class ImageService {
     directory: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
     loop: EventLoop, logger: Logger
   ) throws(Errno) {
-    self.directory = ImageDirectory(try Self.absolute(directory))
+    self.directory = ImageDirectory(try Self.absolutePath(directory))
     self.registriesFile = registriesFile
     self.cluster = cluster
     self.network = network
@@ -62,23 +62,23 @@ public final class ImageService {
   /// when a pull starts, and then once a second.
   public func ensureImage(
     _ request: ImageRequest, holder: String, progress: @escaping (PullProgress) -> Void,
-    completion: @escaping (ImageOutcome) -> Void
+    completion: @escaping (ImageRequestResult) -> Void
   ) {
-    let client = Client(holder: holder, progress: progress, completion: completion)
+    let client = ImageRequester(holder: holder, progress: progress, completion: completion)
     let name: ImageReference
     do {
       name = try ImageReference(request.name)
     } catch {
       return loop.submitLocally { completion(.invalidName(error.description)) }
     }
-    hold(for: client) { catalog in
+    holdImage(for: client) { catalog in
       guard request.policy != .always, let image = catalog.image(named: name) else { return nil }
       let fingerprints = PullSecrets(request.secrets).all.map(\.fingerprint)
       return image.allowsAccess(fingerprints: fingerprints) ? image : nil
     } then: { [self] image in
       if let image { return completion(.present(image)) }
       if request.policy == .never { return completion(.absent) }
-      joinPull(Pull(name: name, secrets: request.secrets), client)
+      joinPull(PullKey(name: name, secrets: request.secrets), client)
     }
   }
 
@@ -90,7 +90,7 @@ public final class ImageService {
   }
 
   /// Removes all evictable images, regardless of disk usage.
-  public func removeUnused(completion: @escaping () -> Void) {
+  public func removeUnusedImages(completion: @escaping () -> Void) {
     collectGarbage(isUrgent: true, completion: completion)
   }
 
@@ -111,9 +111,9 @@ public final class ImageService {
   }
 
   /// Returns the images for the node status, largest first.
-  public func list() -> [(names: [String], sizeBytes: Int64)] {
+  public func listImages() -> [(names: [String], sizeBytes: Int64)] {
     do {
-      return try directory.catalog().images.sorted { $0.sizeBytes > $1.sizeBytes }
+      return try directory.readCatalog().images.sorted { $0.sizeBytes > $1.sizeBytes }
         .map { ($0.names, $0.sizeBytes) }
     } catch {
       logger.warn("failed to list images", ["error": error])
@@ -128,16 +128,16 @@ public final class ImageService {
     pulls = [:]
   }
 
-  private func joinPull(_ pull: Pull, _ client: Client) {
+  private func joinPull(_ pull: PullKey, _ client: ImageRequester) {
     if pulls[pull] == nil { startPull(pull) }
     pulls[pull, default: []].append(client)
     client.progress(PullProgress([]))
   }
 
-  private func startPull(_ pull: Pull) {
+  private func startPull(_ pull: PullKey) {
     let layers = Guarded<[LayerProgress]>([])
     let timer = loop.scheduleRepeating(every: Self.progressInterval) { [self] in
-      let progress = layers.with { PullProgress($0) }
+      let progress = layers.withLock { PullProgress($0) }
       guard progress.totalBytes > 0 else { return }
       for client in pulls[pull] ?? [] { client.progress(progress) }
     }
@@ -146,24 +146,24 @@ public final class ImageService {
         try directory.pull(
           pull.name, settings: .read(registriesFile, cluster: cluster),
           secrets: PullSecrets(pull.secrets), provided: credentials(pull.name)
-        ) { latest in layers.with { $0 = latest } }
+        ) { latest in layers.withLock { $0 = latest } }
       }
       guard let network else { return try work() }
       // The threads that fetch the layers inherit the namespace.
-      return try Namespaces.within(network: network) { Result(catching: work) }.get()
+      return try Namespaces.withNamespace(network: network) { Result(catching: work) }.get()
     } completion: { [self] outcome in
       timer.cancel()
       for client in pulls.removeValue(forKey: pull) ?? [] {
         switch outcome {
-        case .success(let image): deliver(image, to: client)
+        case .success(let image): deliverImage(image, to: client)
         case .failure(let error): client.completion(.failed("\(error)"))
         }
       }
     }
   }
 
-  private func deliver(_ pulled: StoredImage, to client: Client) {
-    hold(for: client) { catalog in
+  private func deliverImage(_ pulled: StoredImage, to client: ImageRequester) {
+    holdImage(for: client) { catalog in
       catalog.images.contains { $0.id == pulled.id } ? pulled : nil
     } then: { image in
       client.completion(
@@ -173,12 +173,12 @@ public final class ImageService {
   }
 
   /// Holds the chosen image for the client. A failure goes to the client, and `then` does not run.
-  private func hold(
-    for client: Client, _ choose: @escaping @Sendable (ImageCatalog) -> StoredImage?,
+  private func holdImage(
+    for client: ImageRequester, _ choose: @escaping @Sendable (ImageCatalog) -> StoredImage?,
     then: @escaping (LocalImage?) -> Void
   ) {
     offload(to: lookupPool) { [directory, holder = client.holder] in
-      try directory.hold(for: Self.absolute(holder), choose)
+      try directory.holdImage(for: Self.absolutePath(holder), choose)
     } completion: { outcome in
       switch outcome {
       case .success(let image): then(image)
@@ -198,7 +198,7 @@ public final class ImageService {
     }
   }
 
-  private static func absolute(_ path: String) throws(Errno) -> String {
+  private static func absolutePath(_ path: String) throws(Errno) -> String {
     path.hasPrefix(bytes: "/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
   }
 }

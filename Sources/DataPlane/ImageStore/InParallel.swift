@@ -3,17 +3,17 @@ import Linux
 
 /// Runs `body` for each index on up to `threads` threads, including the caller's, and waits for all
 /// of them. After a failure, no further index is started and the first error is thrown.
-func inParallel(
+func forEachInParallel(
   _ indices: Range<Int>, threads: Int, _ body: @escaping @Sendable (Int) throws -> Void
 ) throws {
   let state = Guarded((waiting: indices, failure: (any Error)?.none))
   let finished = try EventDescriptor(blocking: true, semaphore: true)
   let work: @Sendable () -> Void = {
-    while let index = state.with({ $0.failure == nil ? $0.waiting.popFirst() : nil }) {
+    while let index = state.withLock({ $0.failure == nil ? $0.waiting.popFirst() : nil }) {
       do {
         try body(index)
       } catch {
-        state.with { $0.failure = $0.failure ?? error }
+        state.withLock { $0.failure = $0.failure ?? error }
       }
     }
     finished.signal()
@@ -28,6 +28,6 @@ func inParallel(
     }
   }
   work()
-  for _ in 0..<running { finished.consume() }
-  if let failure = state.with({ $0.failure }) { throw failure }
+  for _ in 0..<running { finished.resetCounter() }
+  if let failure = state.withLock({ $0.failure }) { throw failure }
 }

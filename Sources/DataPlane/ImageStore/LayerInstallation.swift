@@ -5,7 +5,7 @@ import Linux
 /// Unpacks the missing layers of one image in a workspace, and moves them to the image directory.
 struct LayerInstallation: Sendable {
   private let image: StoredImage
-  private let workspace: Workspace
+  private let workspace: ImageWorkspace
   private let catalog: ImageCatalog
   /// The temporary path of each layer.
   private let temporaryPaths: [String]
@@ -13,35 +13,35 @@ struct LayerInstallation: Sendable {
   private var store: ImageDirectory { workspace.directory }
 
   /// The workspace must have claimed the contents of the image.
-  init(of image: StoredImage, in workspace: Workspace) throws {
+  init(of image: StoredImage, in workspace: ImageWorkspace) throws {
     self.image = image
     self.workspace = workspace
-    catalog = try workspace.directory.catalog()
+    catalog = try workspace.directory.readCatalog()
     temporaryPaths = image.layers.map { _ in workspace.uniquePath() }
   }
 
   /// Unpacks a layer whose blob is stored. Different layers can be unpacked concurrently.
   func unpack(layer index: Int) throws {
     let (blob, diffID) = (image.layers[index], image.diffIDs[index])
-    let isPresent = Files.exists(store.layer(diffID))
+    let isPresent = Files.exists(store.layerPath(diffID))
     // A layer that an earlier release unpacked has no list of directories.
-    let isComplete = isPresent && Files.exists(store.directoriesFile(diffID))
+    let isComplete = isPresent && Files.exists(store.directoriesFilePath(diffID))
     if isComplete, catalog.isVerified(blob, toUnpackTo: diffID) { return }
     let unpacker = try LayerUnpacker(creating: temporaryPaths[index], writesContents: !isPresent)
-    let actual = try Files.open(store.blob(blob), .read).readTar(unpacker.handle)
+    let actual = try Files.open(store.blobPath(blob), .read).readTar(unpacker.handle)
     guard actual == diffID else { throw ImageError.wrongDiffID(expected: diffID, actual: actual) }
     let directories = try unpacker.finish()
-    try Files.open(temporaryDirectoriesFile(index), [.write, .create]).write(directories.encoded)
+    try Files.open(temporaryDirectoriesFilePath(index), [.write, .create]).write(directories.encoded)
     if isPresent { try Mounts.removeTree(temporaryPaths[index]) }
   }
 
   /// Creates the metadata layer if the image needs one, and makes everything durable and visible.
   func commit() throws {
-    let layers = zip(temporaryPaths, image.diffIDs.map(store.layer)).map(Move.init)
+    let layers = zip(temporaryPaths, image.diffIDs.map(store.layerPath)).map(FileMove.init)
     let lists = temporaryPaths.indices.map {
-      Move(source: temporaryDirectoriesFile($0), target: store.directoriesFile(image.diffIDs[$0]))
+      FileMove(source: temporaryDirectoriesFilePath($0), target: store.directoriesFilePath(image.diffIDs[$0]))
     }
-    let metadata = Move(source: workspace.uniquePath(), target: store.metadataLayer(image.id))
+    let metadata = FileMove(source: workspace.uniquePath(), target: store.metadataLayerPath(image.id))
     if !Files.exists(metadata.target) {
       try Self.makeMetadataLayer(
         at: metadata.source, layers: layers.map(\.currentPath), lists: lists.map(\.currentPath))
@@ -49,7 +49,7 @@ struct LayerInstallation: Sendable {
     let moves = (lists + layers + [metadata]).filter { Files.exists($0.source) }
     if moves.isEmpty { return }
     try Files.syncFileSystem(of: store.path)
-    try store.locked {
+    try store.withLock {
       for move in moves where !Files.exists(move.target) {
         try Files.rename(move.source, to: move.target)
       }
@@ -57,21 +57,21 @@ struct LayerInstallation: Sendable {
     try Files.syncDirectory(store.metadata)
   }
 
-  private struct Move {
+  private struct FileMove {
     let source: String
     let target: String
 
     var currentPath: String { Files.exists(target) ? target : source }
   }
 
-  private func temporaryDirectoriesFile(_ index: Int) -> String {
+  private func temporaryDirectoriesFilePath(_ index: Int) -> String {
     temporaryPaths[index] + ".directories"
   }
 
   private static func makeMetadataLayer(at path: String, layers: [String], lists: [String]) throws {
     let directories = try lists.map { try LayerDirectories(decoding: Files.read($0), file: $0) }
-    let entries = try MetadataLayerPlan.entries(for: directories) { layer, path, followsLinks in
-      try LayerTree(layers[layer]).lookUp(path, followsLinks: followsLinks)
+    let entries = try MetadataLayerPlan.computeEntries(for: directories) { layer, path, followsLinks in
+      try LayerPathResolver(layers[layer]).lookUp(path, followsLinks: followsLinks)
     }
     if entries.isEmpty { return }
     let unpacker = try LayerUnpacker(creating: path, writesContents: false)

@@ -2,7 +2,7 @@ public import ImageStoreCore
 
 /// The pull progress of one image layer. A layer is unpacked after all its bytes are received.
 public struct LayerProgress: Equatable, Sendable {
-  public let blob: Descriptor
+  public let blob: BlobDescriptor
   public var receivedBytes: Int64 = 0
   public var isUnpacked = false
 

@@ -5,11 +5,11 @@ import Linux
 /// Resolves paths in an unpacked layer, with the layer as the root directory.
 ///
 /// The kernel never follows a symbolic link here, so no path can escape the layer.
-final class LayerTree {
+final class LayerPathResolver {
   private let root: FileDescriptor
 
   /// An open directory, and its path without symbolic links.
-  final class Directory {
+  final class OpenLayerDirectory {
     let path: TarPath
     private let descriptor: FileDescriptor
 
@@ -19,7 +19,7 @@ final class LayerTree {
     }
 
     /// Calls `body` with an entry of this directory, which stays open during the call.
-    func with<Value>(_ name: Bytes, _ body: (RawDirectoryEntry) throws -> Value) rethrows -> Value {
+    func withEntry<Value>(_ name: Bytes, _ body: (RawDirectoryEntry) throws -> Value) rethrows -> Value {
       defer { withExtendedLifetime(self) {} }
       return try body(RawDirectoryEntry(name, in: descriptor))
     }
@@ -38,9 +38,9 @@ final class LayerTree {
   }
 
   /// Opens a directory, or returns nil if a component is missing or is not a directory itself.
-  func openIfExists(_ path: TarPath) throws(Errno) -> Directory? {
+  func openIfExists(_ path: TarPath) throws(Errno) -> OpenLayerDirectory? {
     do throws(Errno) {
-      return try open(path)
+      return try openDirectory(path)
     } catch {
       guard [.notFound, .notDirectory, Self.symbolicLinkFound].contains(error) else { throw error }
       return nil
@@ -48,41 +48,41 @@ final class LayerTree {
   }
 
   /// Opens a directory, following symbolic links. Without `create`, a missing one is an error.
-  func resolve(_ path: TarPath, create: Create? = nil) throws -> Directory {
+  func resolveDirectory(_ path: TarPath, create: Create? = nil) throws -> OpenLayerDirectory {
     if let found = try openIfExists(path) { return found }
-    var (current, links) = (try open(.root), 0)
+    var (current, links) = (try openDirectory(.root), 0)
     var pending = Array(path.parts.reversed())
     while let name = pending.popLast() {
       if name == "." { continue }
       let next = name == ".." ? current.path.parent : current.path.appending(name)
-      let target: Bytes? = try current.with(name) { entry in
+      let target: Bytes? = try current.withEntry(name) { entry in
         let kind = name == ".." ? .directory : try entry.status()?.kind
         if kind == .link { return try entry.linkTarget() }
         if kind == nil || kind == .characterDevice { try create?(entry, next, kind != nil) }
         return nil
       }
       guard let target else {
-        current = try open(next)
+        current = try openDirectory(next)
         continue
       }
       links += 1
       guard links <= Self.linksMax else { throw Self.symbolicLinkFound }
-      if target.array.first == UInt8(ascii: "/") { current = try open(.root) }
+      if target.array.first == UInt8(ascii: "/") { current = try openDirectory(.root) }
       pending += TarPath.components(of: target).reversed()
     }
     return current
   }
 
   func lookUp(_ path: TarPath, followsLinks: Bool) throws -> MetadataLayerPlan.LookupResult {
-    let directory: Directory
+    let directory: OpenLayerDirectory
     do {
-      directory = try followsLinks ? resolve(path) : open(path)
+      directory = try followsLinks ? resolveDirectory(path) : openDirectory(path)
     } catch let error as Errno {
       if error == .notFound { return .nothing }
       guard error == .notDirectory || error == Self.symbolicLinkFound else { throw error }
       return .other
     }
-    guard let status = try directory.with(".", { try $0.status() }) else { return .nothing }
+    guard let status = try directory.withEntry(".", { try $0.status() }) else { return .nothing }
     var entry = TarEntry(
       path: directory.path, kind: .directory, mode: status.mode, user: status.owner,
       group: status.group)
@@ -91,7 +91,7 @@ final class LayerTree {
   }
 
   /// Opens a directory whose path contains no symbolic link.
-  func open(_ path: TarPath) throws(Errno) -> Directory {
-    Directory(path, descriptor: try RawDirectoryEntry.openDirectory(path.bytes, below: root))
+  func openDirectory(_ path: TarPath) throws(Errno) -> OpenLayerDirectory {
+    OpenLayerDirectory(path, descriptor: try RawDirectoryEntry.openDirectory(path.bytes, below: root))
   }
 }

@@ -7,16 +7,16 @@ import Linux
 /// No entry can affect a file outside that directory: `LayerTree` resolves the parent of each
 /// entry, and no call follows a symbolic link in the last component.
 final class LayerUnpacker {
-  private let tree: LayerTree
+  private let tree: LayerPathResolver
   private let writesContents: Bool
   /// The entry between its `begin` and `end` events, and its parent directory.
-  private var current: (entry: TarEntry, parent: LayerTree.Directory)?
+  private var current: (entry: TarEntry, parent: LayerPathResolver.OpenLayerDirectory)?
   private var file: FileDescriptor?
   private var fileOffset: UInt64 = 0
   /// The most recently resolved directory. Consecutive entries usually have the same parent.
-  private var cached: (path: TarPath, directory: LayerTree.Directory)?
+  private var cached: (path: TarPath, directory: LayerPathResolver.OpenLayerDirectory)?
   /// The keys of these two dictionaries contain no symbolic links.
-  private var properties: [TarPath: LayerDirectories.Properties] = [:]
+  private var properties: [TarPath: LayerDirectories.DirectoryProperties] = [:]
   /// Creating an entry changes the time of its directory, so `finish` sets these times.
   private var times: [TarPath: Duration] = [:]
   private var directoryBytes = 0
@@ -28,7 +28,7 @@ final class LayerUnpacker {
   init(creating path: String, writesContents: Bool) throws(Errno) {
     try Files.makeDirectory(path)
     try Files.setMode(path, 0o755)
-    tree = try LayerTree(path)
+    tree = try LayerPathResolver(path)
     self.writesContents = writesContents
   }
 
@@ -48,7 +48,7 @@ final class LayerUnpacker {
       fileOffset = 0
       guard let (entry, parent) = current.take() else { return }
       try Self.addingPathToErrors(entry.path) {
-        try parent.with(entry.path.name) { try Self.setMetadata(of: $0, to: entry) }
+        try parent.withEntry(entry.path.name) { try Self.setMetadata(of: $0, to: entry) }
       }
     }
   }
@@ -57,7 +57,7 @@ final class LayerUnpacker {
   func finish() throws -> LayerDirectories {
     for (path, time) in times {
       // A later entry may have replaced the directory.
-      try tree.openIfExists(path)?.with(".") { try $0.setTimes(time) }
+      try tree.openIfExists(path)?.withEntry(".") { try $0.setTimes(time) }
     }
     return LayerDirectories(properties)
   }
@@ -76,17 +76,17 @@ final class LayerUnpacker {
     case .add(let entry):
       // As in containerd, an image cannot set the mode or the owner of the root directory.
       if entry.path.isRoot { return }
-      let parent = try directory(entry.path.parent)
+      let parent = try openOrCreateDirectory(entry.path.parent)
       let path = parent.path.appending(entry.path.name)
-      try parent.with(path.name) { try create(entry, at: $0, path: path) }
+      try parent.withEntry(path.name) { try create(entry, at: $0, path: path) }
       current = (entry, parent)
     case .opaque(let path):
-      guard try !isReplaced(path) else { return }
-      try directory(path).with(".") { try makeOpaque($0, path: path) }
+      guard try !isDirectoryReplaced(path) else { return }
+      try openOrCreateDirectory(path).withEntry(".") { try makeOpaque($0, path: path) }
     case .whiteout(let path):
-      guard try !isReplaced(path.parent) else { return }
+      guard try !isDirectoryReplaced(path.parent) else { return }
       // A whiteout hides only the files of lower layers, never an entry of its own layer.
-      try directory(path.parent).with(path.name) { destination in
+      try openOrCreateDirectory(path.parent).withEntry(path.name) { destination in
         let existing = try destination.status()?.kind
         if existing == .directory { try makeOpaque(destination, path: path) }
         guard existing == nil else { return }
@@ -98,7 +98,7 @@ final class LayerUnpacker {
 
   /// Returns whether this layer has replaced the directory, or a parent, with another type of file.
   /// Some builders then add whiteouts for its contents, which must not affect a link's target.
-  private func isReplaced(_ path: TarPath) throws -> Bool {
+  private func isDirectoryReplaced(_ path: TarPath) throws -> Bool {
     try tree.lookUp(path, followsLinks: false) == .other
   }
 
@@ -113,7 +113,7 @@ final class LayerUnpacker {
     case .file: file = try destination.open([.write, .create, .exclusive])
     case .directory:
       if !isMerged { try makeDirectory(destination, path: path, isOpaque: existing != nil) }
-      try countDirectory(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
+      try addDirectoryUsage(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
       properties[path]?.isImplicit = false
       // Copy the bytes to avoid retaining the whole PAX header.
       for (name, value) in entry.attributes {
@@ -122,7 +122,7 @@ final class LayerUnpacker {
       times[path] = entry.modified
     case .symbolicLink(let target): try destination.makeSymbolicLink(to: target)
     case .hardLink(let target):
-      try tree.resolve(target.parent).with(target.name) { try destination.makeHardLink(to: $0) }
+      try tree.resolveDirectory(target.parent).withEntry(target.name) { try destination.makeHardLink(to: $0) }
     case .characterDevice(let major, let minor):
       try destination.makeNode(.characterDevice, major: major, minor: minor)
     case .blockDevice(let major, let minor):
@@ -152,9 +152,9 @@ final class LayerUnpacker {
   }
 
   /// Opens a directory, and creates the components for which the tar had no entry so far.
-  private func directory(_ path: TarPath) throws -> LayerTree.Directory {
+  private func openOrCreateDirectory(_ path: TarPath) throws -> LayerPathResolver.OpenLayerDirectory {
     if let cached, cached.path == path { return cached.directory }
-    let found = try tree.resolve(path) { [self] destination, path, isWhiteout in
+    let found = try tree.resolveDirectory(path) { [self] destination, path, isWhiteout in
       if isWhiteout { try destination.remove() }
       try makeDirectory(destination, path: path, isOpaque: isWhiteout)
       try destination.setMode(0o755)
@@ -167,9 +167,9 @@ final class LayerUnpacker {
   /// A directory that replaces a whiteout or a file must be opaque to keep lower layers hidden.
   private func makeDirectory(_ destination: RawDirectoryEntry, path: TarPath, isOpaque: Bool) throws
   {
-    try countDirectory(bytes: 128 + path.bytes.count)
+    try addDirectoryUsage(bytes: 128 + path.bytes.count)
     try destination.makeDirectory()
-    (properties[path], times[path]) = (LayerDirectories.Properties(), nil)
+    (properties[path], times[path]) = (LayerDirectories.DirectoryProperties(), nil)
     if isOpaque { try makeOpaque(destination, path: path) }
   }
 
@@ -178,7 +178,7 @@ final class LayerUnpacker {
     properties[path]?.isOpaque = true
   }
 
-  private func countDirectory(bytes: Int) throws(ImageError) {
+  private func addDirectoryUsage(bytes: Int) throws(ImageError) {
     directoryBytes += bytes
     guard directoryBytes <= Self.directoryBytesMax else {
       throw .malformed(

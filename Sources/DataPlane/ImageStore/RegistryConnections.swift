@@ -8,12 +8,12 @@ public import Transport
 /// may be sent concurrently, and reuse an idle connection if there is one.
 public final class RegistryConnections: Sendable {
   private let timeout: Duration
-  private let trust: Trust
+  private let trust: TrustSource
   private let idle = Guarded<[(origin: String, connection: BlockingHTTPConnection)]>([])
   /// Cached, because loading the system's CA certificates takes longer than fetching a small layer.
-  private let contexts = Guarded<[RegistrySettings.TLS?: TLSContext]>([:])
+  private let contexts = Guarded<[RegistrySettings.TLSOptions?: TLSContext]>([:])
 
-  private enum Trust {
+  private enum TrustSource {
     case registry(RegistryEndpoint, RegistrySettings)
     case file(String?)
   }
@@ -52,11 +52,11 @@ public final class RegistryConnections: Sendable {
       ?? Self.send(
         message,
         over: BlockingHTTPConnection(
-          to: url, through: proxy, tls: context(for: url), timeout: timeout))
+          to: url, through: proxy, tls: tlsContext(for: url), timeout: timeout))
     let value = try read(response)
     let connection = response.connection
     if connection.isReusable() {
-      idle.with { $0 = $0.suffix(Self.idleCountMax - 1) + [(origin, connection)] }
+      idle.withLock { $0 = $0.suffix(Self.idleCountMax - 1) + [(origin, connection)] }
     }
     return value
   }
@@ -65,7 +65,7 @@ public final class RegistryConnections: Sendable {
   private func sendOverIdleConnection(
     _ message: HTTPClient.Request, to origin: String
   ) throws(HTTPClientError) -> Response? {
-    let connection = idle.with { idle -> BlockingHTTPConnection? in
+    let connection = idle.withLock { idle -> BlockingHTTPConnection? in
       guard let index = idle.lastIndex(where: { $0.origin == origin }) else { return nil }
       return idle.remove(at: index).connection
     }
@@ -85,17 +85,17 @@ public final class RegistryConnections: Sendable {
     return Response(status: status, fields: fields, connection: connection)
   }
 
-  private func context(for url: URL) throws(ImageError) -> TLSContext? {
+  private func tlsContext(for url: URL) throws(ImageError) -> TLSContext? {
     guard url.scheme == "https" else { return nil }
-    let server: RegistrySettings.TLS?
+    let server: RegistrySettings.TLSOptions?
     let trustedFile: String?
     switch trust {
     case .registry(let endpoint, let settings):
-      server = settings.tls(for: url, from: endpoint)
+      server = settings.tlsOptions(for: url, from: endpoint)
       trustedFile = server?.trustedFile
     case .file(let path): (server, trustedFile) = (nil, path)
     }
-    if let cached = contexts.with({ $0[server] }) { return cached }
+    if let cached = contexts.withLock({ $0[server] }) { return cached }
     var tls = TLSSettings.client(trustedFile: trustedFile, protocols: ["http/1.1"])
     tls.includesSystemRoots = server?.includesSystemRoots ?? true
     if server?.skipsVerification == true { tls.verification = .none }
@@ -104,7 +104,7 @@ public final class RegistryConnections: Sendable {
     }
     do throws(CryptoError) {
       let context = try TLSContext(tls)
-      contexts.with { $0[server] = context }
+      contexts.withLock { $0[server] = context }
       return context
     } catch {
       throw .connection(subject: "TLS for \(url.authority)", reason: error.description)

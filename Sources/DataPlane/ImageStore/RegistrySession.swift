@@ -9,12 +9,12 @@ import Transport
 /// Performs the fetches of one pull on one route. Fetches may run concurrently, and share the
 /// access token and the connections.
 final class RegistrySession: Sendable {
-  let route: PullPlan.Route
+  let route: PullPlan.EndpointWithCredential
   private let settings: RegistrySettings
   private let connections: RegistryConnections
   private let authorization = Guarded<String?>(nil)
 
-  private enum Step {
+  private enum AttemptResult {
     /// The content was received, with the digest that the server specified.
     case done(ContentDigest?)
     case next(after: Duration)
@@ -23,23 +23,23 @@ final class RegistrySession: Sendable {
   /// The size limit for the body of a token or error response.
   private static let bodyBytesMax = 256 << 10
 
-  init(_ route: PullPlan.Route, settings: RegistrySettings) {
+  init(_ route: PullPlan.EndpointWithCredential, settings: RegistrySettings) {
     self.route = route
     self.settings = settings
     connections = RegistryConnections(to: route.endpoint, settings: settings)
   }
 
   /// The pod's secret, if the registry has required authentication.
-  var usedSecret: RegistryCredential? { authorization.with { $0 } == nil ? nil : route.secret }
+  var usedSecret: RegistryCredential? { authorization.withLock { $0 } == nil ? nil : route.secret }
 
   /// Appends the missing content to the draft, and stops once the draft exceeds `bytesMax`.
   /// Returns the digest that the server specifies, if any.
   @discardableResult
   func fetch(
-    _ resource: RegistryFetch.Resource, into draft: BlobDraft, bytesMax: Int64,
+    _ resource: RegistryFetch.Resource, into draft: PartialBlob, bytesMax: Int64,
     progress: (Int64) -> Void = { _ in }
   ) throws -> ContentDigest? {
-    try run(resource, into: draft) { part in
+    try fetchUntilComplete(resource, into: draft) { part in
       try draft.append(part)
       progress(min(draft.sizeBytes, bytesMax))
       return draft.sizeBytes <= bytesMax
@@ -47,11 +47,11 @@ final class RegistrySession: Sendable {
   }
 
   /// Returns the digest of a manifest from a HEAD request, or nil if a GET request is needed.
-  func digest(of version: ImageReference.Version) throws -> ContentDigest? {
+  func fetchManifestDigest(of version: ImageReference.TagOrDigest) throws -> ContentDigest? {
     do {
-      return try run(.manifest(version), into: nil) { _ in false }
+      return try fetchUntilComplete(.manifest(version), into: nil) { _ in false }
     } catch {
-      guard let imageError = error as? ImageError, RegistryFetch.retriesWithGet(after: imageError)
+      guard let imageError = error as? ImageError, RegistryFetch.shouldRetryWithGet(after: imageError)
       else {
         throw error
       }
@@ -61,40 +61,40 @@ final class RegistrySession: Sendable {
 
   /// Sends requests until the content is complete or `store` returns false. Without a draft, it
   /// sends HEAD instead of GET.
-  private func run(
-    _ resource: RegistryFetch.Resource, into draft: BlobDraft?, store: (Bytes) throws -> Bool
+  private func fetchUntilComplete(
+    _ resource: RegistryFetch.Resource, into draft: PartialBlob?, store: (Bytes) throws -> Bool
   ) throws -> ContentDigest? {
     var fetch = try RegistryFetch(
-      resource, on: route, authorization: authorization.with { $0 }, isHead: draft == nil)
+      resource, on: route, authorization: authorization.withLock { $0 }, isHead: draft == nil)
     while true {
-      switch try step(&fetch, into: draft, store: store) {
+      switch try sendNextRequest(&fetch, into: draft, store: store) {
       case .done(let digest): return digest
       case .next(let delay): if delay > .zero { _ = try EventLoop().run(atMost: delay) { false } }
       }
     }
   }
 
-  private func step(
-    _ fetch: inout RegistryFetch, into draft: BlobDraft?, store: (Bytes) throws -> Bool
-  ) throws -> Step {
-    let request = fetch.request(storedBytes: draft?.sizeBytes ?? 0)
+  private func sendNextRequest(
+    _ fetch: inout RegistryFetch, into draft: PartialBlob?, store: (Bytes) throws -> Bool
+  ) throws -> AttemptResult {
+    let request = fetch.nextRequest(storedBytes: draft?.sizeBytes ?? 0)
     let proxy = try settings.proxy(for: request.url)
     let subject = fetch.subject + (proxy.map { " through \($0)" } ?? "")
     let failure: (error: ImageError, isTemporary: Bool)
     do {
       return try connections.send(
         request.method, request.url, fields: request.fields, body: request.body, through: proxy
-      ) { response -> Step in
+      ) { response -> AttemptResult in
         let (status, fields) = (response.status, response.fields)
         guard let offset = fetch.contentOffset(status, fields) else {
-          let body = try Self.body(from: response.connection)
+          let body = try Self.readBody(from: response.connection)
           return .next(
-            after: try fetch.received(status, fields, body: body, now: Machine.wallTime()))
+            after: try fetch.handleResponse(status, fields, body: body, now: Machine.wallTime()))
         }
         let accepted = fetch.authorization
-        authorization.with { $0 = accepted ?? $0 }
+        authorization.withLock { $0 = accepted ?? $0 }
         if offset == 0 { try draft?.reset() }
-        while let part = try response.connection.read(), try store(part) {}
+        while let part = try response.connection.readBodyChunk(), try store(part) {}
         return .done(fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) })
       }
     } catch HTTPClientError.rejectedByProxy(let status) {
@@ -109,14 +109,14 @@ final class RegistrySession: Sendable {
       throw ImageError.rejected(subject: subject, status: status, detail: detail)
     }
     return .next(
-      after: try fetch.connectionFailed(
+      after: try fetch.handleConnectionFailure(
         failure.error, isTemporary: failure.isTemporary, storedBytes: draft?.sizeBytes ?? 0))
   }
 
-  private static func body(from connection: BlockingHTTPConnection) throws(HTTPClientError) -> Bytes
+  private static func readBody(from connection: BlockingHTTPConnection) throws(HTTPClientError) -> Bytes
   {
     var body = ByteBuffer()
-    while body.count < bodyBytesMax, let part = try connection.read() { body.write(part) }
+    while body.count < bodyBytesMax, let part = try connection.readBodyChunk() { body.write(part) }
     return body.take()
   }
 }

@@ -7,7 +7,7 @@ import Linux
 ///
 /// The directory is locked while its owner is running. Garbage collection removes unlocked
 /// workspaces.
-final class Workspace: Sendable {
+final class ImageWorkspace: Sendable {
   let directory: ImageDirectory
   private let path: String
   private let lock: FileDescriptor
@@ -27,41 +27,41 @@ final class Workspace: Sendable {
   }
 
   static func uniquePath(in directory: String) -> String {
-    directory + "/" + Hex.digits(Machine.randomWord())
+    directory + "/" + Hex.zeroPadded(Machine.randomUInt64())
   }
 
   func uniquePath() -> String { Self.uniquePath(in: path) }
 
   /// Protects digests from garbage collection. Call it before checking whether their files exist.
-  func claim(_ digests: [ContentDigest]) throws {
-    try directory.locked {
+  func protectFromCollection(_ digests: [ContentDigest]) throws {
+    try directory.withLock {
       let file = try Files.open(path + "/" + Self.claimsName, [.write, .create, .append])
       try file.write(Bytes(digests.map { $0.hex + "\n" }.joined()))
     }
   }
 
   /// Stores a temporary file as a blob, under the digest of its content.
-  func store(_ draft: BlobDraft) throws -> Descriptor {
+  func storeBlob(_ draft: PartialBlob) throws -> BlobDescriptor {
     let blob = draft.finish()
-    try claim([blob.digest])
-    if !Files.exists(directory.blob(blob.digest)) {
-      try draft.publish(as: directory.blob(blob.digest))
+    try protectFromCollection([blob.digest])
+    if !Files.exists(directory.blobPath(blob.digest)) {
+      try draft.publish(as: directory.blobPath(blob.digest))
     }
     return blob
   }
 
-  func store(_ bytes: Bytes) throws -> Descriptor {
-    let draft = try BlobDraft(uniquePath())
+  func storeBlob(_ bytes: Bytes) throws -> BlobDescriptor {
+    let draft = try PartialBlob(uniquePath())
     try draft.append(bytes)
-    return try store(draft)
+    return try storeBlob(draft)
   }
 
   /// Stores an OCI manifest that refers to already stored blobs.
-  func storeManifest(configuration: Descriptor, layers: [Descriptor]) throws -> Descriptor {
+  func storeManifest(configuration: BlobDescriptor, layers: [BlobDescriptor]) throws -> BlobDescriptor {
     let compressedLayers = try layers.map {
-      ($0, try Files.open(directory.blob($0.digest), .read).compression())
+      ($0, try Files.open(directory.blobPath($0.digest), .read).detectCompression())
     }
-    return try store(ImageManifest.encode(configuration: configuration, layers: compressedLayers))
+    return try storeBlob(ImageManifest.encode(configuration: configuration, layers: compressedLayers))
   }
 
   fileprivate func remove() throws(Errno) { try Mounts.removeTree(path) }
@@ -70,16 +70,16 @@ final class Workspace: Sendable {
 extension ImageDirectory {
   /// Runs `body` with a new workspace, and removes the workspace afterwards.
   func withWorkspace<Value>(
-    to action: String, _ body: (Workspace) throws -> Value
+    to action: String, _ body: (ImageWorkspace) throws -> Value
   ) throws(ImageError) -> Value {
     guard Machine.userID == 0 else {
       throw .host(
         action: action, reason: "must run as root to set the owners of the files in image layers")
     }
-    return try trying(to: action) {
+    return try withImageErrors(to: action) {
       try createDirectories()
-      let workspace = try locked { try Workspace(in: self) }
-      let outcome = Result { try trying(to: action) { try body(workspace) } }
+      let workspace = try withLock { try ImageWorkspace(in: self) }
+      let outcome = Result { try withImageErrors(to: action) { try body(workspace) } }
       try workspace.remove()
       // Delete partial downloads: the store and the pods need the space more than a retry does.
       if case .failure(ImageError.diskFull) = outcome { try removeUnreferencedFiles() }

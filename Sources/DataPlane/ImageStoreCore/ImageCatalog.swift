@@ -54,7 +54,7 @@ public struct ImageCatalog: Equatable, Sendable {
 
   /// Removes a tag, and its image if that was the last tag. Given a digest or at least 12 digits of
   /// an ID, removes the matching images. `holders` maps each ID in use to one of its users.
-  public mutating func remove(_ text: String, holders: [ContentDigest: String]) throws(ImageError) {
+  public mutating func removeTagOrImage(_ text: String, holders: [ContentDigest: String]) throws(ImageError) {
     var imagesToRemove = images.filter {
       $0.id.description == text || (text.hasPrefix($0.id.short) && $0.id.hex.hasPrefix(text))
     }
@@ -76,7 +76,7 @@ public struct ImageCatalog: Equatable, Sendable {
 
   /// Removes the least recently used image, and returns nil if none can be removed. `idleTimes` has
   /// the IDs of the images that no pod uses. An imported image is kept as long as it has a tag.
-  public mutating func evict(
+  public mutating func evictLeastRecentlyUsed(
     idleTimes: [ContentDigest: Duration], policy: ImageCollectionPolicy = ImageCollectionPolicy()
   ) -> StoredImage? {
     func idleTime(_ image: StoredImage) -> Duration { idleTimes[image.id] ?? .zero }

@@ -54,7 +54,7 @@ extension ImageError: CustomStringConvertible {
       "diff_id mismatch: the unpacked layer has digest \(actual), but the image configuration "
         + "specifies \(expected)"
     case .rejected(let subject, let status, let detail):
-      "\(subject): \(Self.explanation(of: status)) (\(status)\(detail.isEmpty ? "" : " " + detail))"
+      "\(subject): \(Self.statusExplanation(of: status)) (\(status)\(detail.isEmpty ? "" : " " + detail))"
     case .connection(let subject, let reason): "\(subject): \(reason)"
     case .stalled(let subject, let timeout):
       "\(subject): download stalled, no data received for \(timeout)"
@@ -76,7 +76,7 @@ extension ImageError: CustomStringConvertible {
     }
   }
 
-  private static func explanation(of status: UInt16) -> String {
+  private static func statusExplanation(of status: UInt16) -> String {
     switch status {
     case 401, 403: "pull access denied, check the image's name and the pull secret"
     case 404: "not found"

@@ -6,9 +6,9 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
   /// The registry's host, with an optional port.
   public let registry: String
   public let path: String
-  public let version: Version
+  public let version: TagOrDigest
 
-  public enum Version: Hashable, Sendable, CustomStringConvertible {
+  public enum TagOrDigest: Hashable, Sendable, CustomStringConvertible {
     case tag(String)
     case digest(ContentDigest)
 
@@ -24,27 +24,27 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
 
   /// Parses `[registry/]path[:tag][@digest]`. A digest takes precedence over the tag.
   public init(_ text: String) throws(ImageError) {
-    func require(_ condition: Bool, _ reason: String) throws(ImageError) {
+    func requireValidName(_ condition: Bool, _ reason: String) throws(ImageError) {
       if !condition { throw .invalidName(text, reason: reason) }
     }
-    try require(
+    try requireValidName(
       text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F },
       "only printable ASCII characters without spaces are allowed")
-    let (name, digestText) = text.cut(at: "@")
+    let (name, digestText) = text.splitOnce(at: "@")
     let (host, rest) = Self.splitRegistry(name)
-    let (path, tag) = rest.cut(at: ":")
+    let (path, tag) = rest.splitOnce(at: ":")
     let parts = path.split(byte: "/", omittingEmptySubsequences: false)
     let digest = digestText.flatMap { ContentDigest($0) }
-    try require(Self.isHost(host), "\(host) is not a valid registry host")
-    try require(path == path.lowercased(), "the repository name must be lowercase")
-    try require(
+    try requireValidName(Self.isHost(host), "\(host) is not a valid registry host")
+    try requireValidName(path == path.lowercased(), "the repository name must be lowercase")
+    try requireValidName(
       Self.isRepositoryPath(path),
       "the repository name must be at most 255 letters and digits, separated by . _ - or /")
-    try require(tag.map(Self.isTag) ?? true, "the tag must be 1 to 128 letters, digits, . _ or -")
-    try require(
+    try requireValidName(tag.map(Self.isTag) ?? true, "the tag must be 1 to 128 letters, digits, . _ or -")
+    try requireValidName(
       digestText == nil || digest != nil,
       "the digest must be sha256: followed by 64 hexadecimal digits")
-    registry = Self.canonical(registry: host)
+    registry = Self.canonicalHost(registry: host)
     self.path = registry == Self.dockerHub && parts.count == 1 ? "library/" + path : path
     version = digest.map { .digest($0) } ?? .tag(tag ?? "latest")
   }
@@ -60,7 +60,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Normalizes a registry host. Docker Hub has three host names.
-  static func canonical(registry: String) -> String {
+  static func canonicalHost(registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? dockerHub : host
   }
@@ -72,7 +72,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
 
   /// Splits off the first component as the registry, unless it looks like a Docker Hub user name.
   private static func splitRegistry(_ name: String) -> (host: String, rest: String) {
-    guard case (let first, let rest?) = name.cut(at: "/"),
+    guard case (let first, let rest?) = name.splitOnce(at: "/"),
       first == "localhost" || first.contains(where: { $0 == "." || $0 == ":" || $0.isUppercase })
     else { return (dockerHub, name) }
     return (first, rest)

@@ -4,18 +4,18 @@ public import Base
 public struct ImageRequest: Hashable, Sendable {
   /// The name as the user wrote it, such as `nginx`.
   public var name: String
-  public var policy: Policy
+  public var policy: ImagePullPolicy
   /// The contents of pull secrets, each a `.dockerconfigjson` or a `.dockercfg`, tried in order.
   public var secrets: [Bytes]
 
   /// The image pull policy (core/v1 PullPolicy).
-  public enum Policy: String, Sendable {
+  public enum ImagePullPolicy: String, Sendable {
     case always = "Always"
     case ifNotPresent = "IfNotPresent"
     case never = "Never"
   }
 
-  public init(name: String, policy: Policy, secrets: [Bytes] = []) {
+  public init(name: String, policy: ImagePullPolicy, secrets: [Bytes] = []) {
     self.name = name
     self.policy = policy
     self.secrets = secrets
@@ -34,7 +34,7 @@ public struct PullProgress: Hashable, Sendable {
 }
 
 /// The result of an `ImageRequest`.
-public enum ImageOutcome: Hashable, Sendable {
+public enum ImageRequestResult: Hashable, Sendable {
   /// The image was already present, and no registry was contacted.
   case present(LocalImage)
   case pulled(LocalImage)

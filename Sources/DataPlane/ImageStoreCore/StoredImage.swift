@@ -45,16 +45,16 @@ extension StoredImage {
   }
 
   init?(_ value: JSONValue) {
-    guard let repository = value["repository"]?.string, let digest = value.digest("digest"),
-      let manifest = value.digest("manifest"), let id = value.digest("id"),
+    guard let repository = value["repository"]?.string, let digest = value.digestField("digest"),
+      let manifest = value.digestField("manifest"), let id = value.digestField("id"),
       let size = value["size"]?.int64, size >= 0
     else { return nil }
     self.init(
-      repository: repository, digest: digest, tags: value.strings("tags"), manifest: manifest,
+      repository: repository, digest: digest, tags: value.stringArrayField("tags"), manifest: manifest,
       id: id,
-      layers: value.strings("layers").compactMap { ContentDigest($0) },
-      diffIDs: value.strings("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
-      isImported: value["imported"]?.bool == true, fingerprints: value.strings("fingerprints"))
+      layers: value.stringArrayField("layers").compactMap { ContentDigest($0) },
+      diffIDs: value.stringArrayField("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
+      isImported: value["imported"]?.bool == true, fingerprints: value.stringArrayField("fingerprints"))
   }
 
   var json: JSONValue {

@@ -1,7 +1,7 @@
 import Base
 
 /// A token bucket for each namespace.
-struct RateBudget: Sendable {
+struct NamespaceRateLimiter: Sendable {
   private let interval: Duration
   private let burst: Duration
   /// The time at which each bucket is full again.

@@ -14,9 +14,9 @@ public struct CELExpression: Sendable {
 
   /// Compiles an expression. Throws all type errors, or the first syntax error.
   public init(
-    _ text: String, variables declared: [String: CELType] = [:], library: Library = .kubernetes
+    _ text: String, variables declared: [String: CELType] = [:], library: FunctionLibrary = .kubernetes
   ) throws(CompileError) {
-    var checker = Checker(variables: declared, library: library)
+    var checker = TypeChecker(variables: declared, library: library)
     do throws(CompileError.Issue) {
       var parser = CELParser(try CELLexer.tokens(of: text))
       term = checker.check(try parser.parse())
@@ -33,15 +33,15 @@ public struct CELExpression: Sendable {
   public func evaluate(
     _ values: [String: Value] = [:], budget: inout UInt64
   ) throws(CELRuntimeError) -> Value {
-    var evaluation = Evaluation(variables: values, budget: budget)
+    var evaluation = CELEvaluator(variables: values, budget: budget)
     defer { budget = evaluation.budget }
     return try evaluation.value(of: term)
   }
 
   /// Estimates the cost of an evaluation whose variables are as large as these bounds allow.
   public func estimatedCost(within bounds: [String: SizeBound]) -> UInt64 {
-    var estimate = CostEstimate(variables: bounds)
-    return UInt64(exactly: estimate.of(term).cost.rounded(.up)) ?? .max
+    var estimate = CostEstimator(variables: bounds)
+    return UInt64(exactly: estimate.estimate(term).cost.rounded(.up)) ?? .max
   }
 }
 

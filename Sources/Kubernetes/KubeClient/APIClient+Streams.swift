@@ -10,7 +10,7 @@ extension APIClient {
   public typealias InputPart = @Sendable () throws -> Bytes
 
   /// Streams the lines of a response as they arrive, such as those of a followed log.
-  public func lines(of path: String) -> AsyncThrowingStream<String, any Error> {
+  public func streamLines(of path: String) -> AsyncThrowingStream<String, any Error> {
     let (lines, output) = AsyncThrowingStream.makeStream(of: String.self)
     let stream = LoopBound(on: loop) { [route] in
       var (status, line) = (0, ByteBuffer())
@@ -28,7 +28,7 @@ extension APIClient {
           if !line.isEmpty { output.yield(line.take().text) }
           output.finish()
         case .end: output.finish(throwing: APIFailure(status: status, body: line.take()))
-        case .failed(let error): output.finish(throwing: route.failure(error))
+        case .failed(let error): output.finish(throwing: route.notRespondingError(error))
         }
       }
     }
@@ -50,7 +50,7 @@ extension APIClient {
           case .body(let bytes): return status == 200 ? output(bytes) : failure.write(bytes)
           case .end where status == 200: done.resume()
           case .end: done.resume(throwing: APIFailure(status: status, body: failure.take()))
-          case .failed(let error): done.resume(throwing: route.failure(error))
+          case .failed(let error): done.resume(throwing: route.notRespondingError(error))
           }
           _ = request.take()
         }
@@ -90,7 +90,7 @@ extension APIClient {
   /// Watches several collections, and yields the objects of all of them after each change. A slow
   /// reader gets only the newest state. Fails if the server rejects a request or has never
   /// responded. The stream ends after `limit`.
-  public func snapshots(of paths: [String], for limit: Duration? = nil) -> AsyncThrowingStream<
+  public func watchSnapshots(of paths: [String], for limit: Duration? = nil) -> AsyncThrowingStream<
     [[JSONValue]], any Error
   > {
     let (snapshots, output) = AsyncThrowingStream.makeStream(

@@ -44,23 +44,23 @@ public struct APIClient: Sendable {
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
     if let beforeWrite, method != "GET", Self.isObjectWrite(path) { beforeWrite() }
-    let fields = route.fields(contentType: contentType, userAgent: userAgent)
+    let fields = route.headerFields(contentType: contentType, userAgent: userAgent)
     let request = HTTPClient.Request(method, path, fields: fields, body: body)
     do throws(HTTPClientError) {
       return try await route.http.send(request, to: route.server, timeout: timeout)
     } catch {
-      throw route.failure(error)
+      throw route.notRespondingError(error)
     }
   }
 
   public func get(_ path: String) async throws(APIFailure) -> JSONValue? {
-    try await callIfFound("GET", path)
+    try await sendAllowingNotFound("GET", path)
   }
 
   /// Creates the object in the collection at `path`, and returns it as it was stored.
   @discardableResult
   public func create(_ object: JSONValue, in path: String) async throws(APIFailure) -> JSONValue {
-    try await call("POST", path, sending: object, as: "application/json")
+    try await sendJSON("POST", path, sending: object, as: "application/json")
   }
 
   /// Applies the object with server-side apply. `manager` takes ownership of conflicting fields.
@@ -69,20 +69,20 @@ public struct APIClient: Sendable {
     async throws(APIFailure) -> JSONValue
   {
     let target = "\(path)?force=true&fieldManager=\(manager)"
-    return try await call("PATCH", target, sending: object, as: "application/apply-patch+yaml")
+    return try await sendJSON("PATCH", target, sending: object, as: "application/apply-patch+yaml")
   }
 
   /// Changes the object by a JSON merge patch (RFC 7386).
   @discardableResult
   public func patch(_ path: String, merging patch: JSONValue) async throws(APIFailure) -> JSONValue
   {
-    try await call("PATCH", path, sending: patch, as: "application/merge-patch+json")
+    try await sendJSON("PATCH", path, sending: patch, as: "application/merge-patch+json")
   }
 
   /// Requests the object's deletion. Returns false if the object does not exist.
   @discardableResult
   public func delete(_ path: String) async throws(APIFailure) -> Bool {
-    try await callIfFound("DELETE", path) != nil
+    try await sendAllowingNotFound("DELETE", path) != nil
   }
 
   /// Performs the write, and returns the stored object, or nil for a deletion.
@@ -90,7 +90,7 @@ public struct APIClient: Sendable {
   public func perform(_ write: APIWrite) async throws(APIFailure) -> JSONValue? {
     let isDeletion = write.method == "DELETE"
     do {
-      let object = try await call(
+      let object = try await sendJSON(
         Bytes(write.method), write.path, sending: write.body, as: write.contentType)
       return isDeletion ? .none : .some(object)
     } catch {
@@ -114,7 +114,7 @@ public struct APIClient: Sendable {
 
   /// Sends a body of this content type, and returns the body of a successful response.
   @discardableResult
-  public func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
+  public func sendJSON(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue
   {
     let response = try await send(method, path, contentType: type, body: Bytes(body.text()))
@@ -126,7 +126,7 @@ public struct APIClient: Sendable {
       && !path.contains("dryRun=All")
   }
 
-  private func callIfFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
+  private func sendAllowingNotFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
     let response = try await send(method, path)
     guard response.status.rawValue != 404 else { return .none }
     return try JSONValue(response: response.body, status: Int(response.status.rawValue))

@@ -21,8 +21,8 @@ final class APITransport: Sendable {
       texts.write(text)
       texts.write("\n")
     }
-    let embedded = try Files.seal(texts.take(), named: "credentials")
-    let tls = Self.tls(of: context, embeddedIn: "/proc/self/fd/\(embedded.rawValue)")
+    let embedded = try Files.makeSealedExecutable(texts.take(), named: "credentials")
+    let tls = Self.tlsSettings(of: context, embeddedIn: "/proc/self/fd/\(embedded.rawValue)")
     // Name resolution blocks, so it must not run on the loop.
     let workers = SocketHost(context.server.host) == nil ? try WorkerPool(threads: 1) : nil
     let settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
@@ -37,11 +37,11 @@ final class APITransport: Sendable {
     _ path: String, fields additional: HeaderFields = [:], headTimeout: Duration,
     handler: @escaping (HTTPStreamEvent) -> Void
   ) -> HTTPConnection {
-    let request = HTTPClient.Request("GET", path, fields: fields(adding: additional))
+    let request = HTTPClient.Request("GET", path, fields: headerFields(adding: additional))
     return http.stream(request, to: server, headTimeout: headTimeout, handler: handler)
   }
 
-  func fields(
+  func headerFields(
     contentType: String? = nil, userAgent: String? = nil, adding additional: HeaderFields = [:]
   )
     -> HeaderFields
@@ -55,12 +55,12 @@ final class APITransport: Sendable {
     return fields
   }
 
-  func failure(_ error: HTTPClientError) -> APIFailure {
+  func notRespondingError(_ error: HTTPClientError) -> APIFailure {
     APIFailure("the API server at \(context.server.authority) is not responding: \(error)")
   }
 
-  private static func tls(of context: KubeconfigContext, embeddedIn file: String) -> TLSSettings {
-    func path(_ pem: KubeconfigContext.PEM) -> String {
+  private static func tlsSettings(of context: KubeconfigContext, embeddedIn file: String) -> TLSSettings {
+    func path(_ pem: KubeconfigContext.PEMSource) -> String {
       if case .file(let path) = pem { path } else { file }
     }
     var tls = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])

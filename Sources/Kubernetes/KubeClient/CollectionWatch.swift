@@ -11,7 +11,7 @@ final class CollectionWatch {
   private let route: APITransport
   private let loop: EventLoop
   private let output: AsyncStream<CollectionChange>.Continuation
-  private var random = PRNG(seed: Machine.randomWord())
+  private var random = PRNG(seed: Machine.randomUInt64())
   private var stream: HTTPConnection?
   /// The timer for the request timeout, or for the delay before the next request.
   private var timer: LoopTimer?
@@ -31,7 +31,7 @@ final class CollectionWatch {
 
   func start(for limit: Duration?) {
     deadline = limit.map { loop.schedule(after: $0) { [output] in output.finish() } }
-    request()
+    sendRequest()
   }
 
   func stop() {
@@ -39,7 +39,7 @@ final class CollectionWatch {
     if let deadline = deadline.take() { loop.cancel(deadline) }
   }
 
-  private func request() {
+  private func sendRequest() {
     let maximumDuration = Duration.seconds(CollectionFollower.watchSeconds) + Self.timeout
     timer = loop.schedule(after: maximumDuration) { [self] in handle(.failed(.timedOut)) }
     stream = route.stream(follower.target, headTimeout: Self.timeout, handler: handle)
@@ -49,25 +49,25 @@ final class CollectionWatch {
     var changes: [CollectionChange] = []
     do throws(APIFailure) {
       switch event {
-      case .head(let status, _): follower.begin(status: Int(status.rawValue))
+      case .head(let status, _): follower.beginResponse(status: Int(status.rawValue))
       case .body(let bytes): try follower.receive(bytes, into: &changes)
-      case .failed(let error): throw route.failure(error)
+      case .failed(let error): throw route.notRespondingError(error)
       case .end:
-        try follower.end(into: &changes)
+        try follower.endResponse(into: &changes)
         // Continue immediately only after a list, because a server that is shutting down closes
         // every new watch right away.
-        request(after: changes.isEmpty ? Backoff.ofCalls.first : .zero)
+        scheduleRequest(after: changes.isEmpty ? Backoff.ofCalls.first : .zero)
       }
     } catch {
-      follower.fail(error, into: &changes)
-      request(after: Backoff.ofCalls.delay(afterFailures: follower.failures, random: &random))
+      follower.handleFailure(error, into: &changes)
+      scheduleRequest(after: Backoff.ofCalls.delay(afterFailures: follower.failures, random: &random))
     }
     for change in changes { output.yield(change) }
   }
 
-  private func request(after delay: Duration) {
+  private func scheduleRequest(after delay: Duration) {
     cancelRequest()
-    timer = loop.schedule(after: delay) { [self] in request() }
+    timer = loop.schedule(after: delay) { [self] in sendRequest() }
   }
 
   private func cancelRequest() {

@@ -48,7 +48,7 @@ public final class RemoteCommandSession: ChannelDelegate {
       case .head(let status, _): code = Int(status.rawValue)
       case .body(let bytes): body.write(bytes)
       case .end: finish(.failure(APIFailure(status: code, body: body.take())))
-      case .failed(let error): finish(.failure(client.route.failure(error)))
+      case .failed(let error): finish(.failure(client.route.notRespondingError(error)))
       }
     }
   }
@@ -87,7 +87,7 @@ public final class RemoteCommandSession: ChannelDelegate {
   public func received(_ bytes: Bytes, on channel: Channel) {
     var rest = bytes
     do {
-      while completion != nil, let message = try messages.next(from: &rest) { handle(message) }
+      while completion != nil, let message = try messages.nextMessage(from: &rest) { handle(message) }
     } catch {
       finish(.failure(APIFailure("the API server sent an invalid WebSocket frame: \(error)")))
     }

@@ -18,7 +18,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
 
   /// Fails with 409 if the object exists.
   public static func create(_ address: ObjectAddress, _ fields: JSONValue) -> APIWrite {
-    APIWrite(method: "POST", path: address.collectionPath, body: address.object(fields))
+    APIWrite(method: "POST", path: address.collectionPath, body: address.makeObject(fields))
   }
 
   /// Applies the fields with server-side apply. `manager` takes ownership of conflicting fields.
@@ -27,7 +27,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   {
     APIWrite(
       method: "PATCH", path: "\(address.path)?force=true&fieldManager=\(manager)",
-      body: address.object(fields), contentType: "application/apply-patch+yaml")
+      body: address.makeObject(fields), contentType: "application/apply-patch+yaml")
   }
 
   /// Applies a merge patch (RFC 7386). If it has a `resourceVersion` that is not current, it fails
@@ -38,7 +38,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Replaces the entire status. Fails with 409 if the object has changed since `observed`.
-  public static func status(_ address: ObjectAddress, _ status: JSONValue, observed: JSONValue)
+  public static func replaceStatus(_ address: ObjectAddress, _ status: JSONValue, observed: JSONValue)
     -> APIWrite
   {
     var object = observed.object ?? JSONObject()
@@ -52,7 +52,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Records an Event, which `kubectl describe` shows with the object.
-  public static func event(
+  public static func createEvent(
     about object: JSONValue, reason: String, message: String, isWarning: Bool = false,
     at now: WallTime
   ) -> APIWrite {

@@ -24,14 +24,14 @@ public struct CollectionCache: Sendable {
   public mutating func apply(_ change: CollectionChange) {
     switch change {
     case .listed(let objects):
-      byName = Dictionary(objects.map { (Self.name(of: $0), $0) }) { _, later in later }
-    case .changed(let object): byName[Self.name(of: object)] = object
-    case .removed(let object): byName[Self.name(of: object)] = nil
+      byName = Dictionary(objects.map { (Self.cacheKey(of: $0), $0) }) { _, later in later }
+    case .changed(let object): byName[Self.cacheKey(of: object)] = object
+    case .removed(let object): byName[Self.cacheKey(of: object)] = nil
     case .interrupted: break
     }
   }
 
-  private static func name(of object: JSONValue) -> String {
+  private static func cacheKey(of object: JSONValue) -> String {
     ["namespace", "name"].map { object["metadata"]?[$0]?.string ?? "" }.joined(separator: " ")
   }
 }

@@ -31,7 +31,7 @@ public struct CollectionFollower: Sendable {
 
   private var isWatching: Bool { version != nil && status == 200 }
 
-  public mutating func begin(status: Int) {
+  public mutating func beginResponse(status: Int) {
     self.status = status
     unread.removeAll()
   }
@@ -44,16 +44,16 @@ public struct CollectionFollower: Sendable {
     while isWatching, let end = rest.firstOffset(where: { $0 == UInt8(ascii: "\n") }) {
       unread.write(rest.prefix(end))
       rest = rest.dropFirst(end + 1)
-      if let change = try read(event: unread.take()) { changes.append(change) }
+      if let change = try decodeChange(event: unread.take()) { changes.append(change) }
     }
     unread.write(rest)
   }
 
   /// Handles the end of the response. If this throws, the caller calls `fail`.
-  public mutating func end(into changes: inout [CollectionChange]) throws(APIFailure) {
+  public mutating func endResponse(into changes: inout [CollectionChange]) throws(APIFailure) {
     if !isWatching {
       let list = try JSONValue(response: unread.take(), status: status)
-      guard let items = list["items"], let listed = Self.version(of: list) else {
+      guard let items = list["items"], let listed = Self.resourceVersion(of: list) else {
         throw APIFailure(
           "cannot watch \(path): the API server's response is not a list of objects", status: 400)
       }
@@ -63,21 +63,21 @@ public struct CollectionFollower: Sendable {
     failures = 0
   }
 
-  public mutating func fail(_ failure: APIFailure, into changes: inout [CollectionChange]) {
+  public mutating func handleFailure(_ failure: APIFailure, into changes: inout [CollectionChange]) {
     failures += 1
     // The kind was removed, the version was compacted, or a restored store has not reached it.
     if [404, 410, 504].contains(failure.status) { version = nil }
     if failure.status != 410 { changes.append(.interrupted(failure)) }
   }
 
-  private mutating func read(event line: Bytes) throws(APIFailure) -> CollectionChange? {
+  private mutating func decodeChange(event line: Bytes) throws(APIFailure) -> CollectionChange? {
     let event = try JSONValue(response: line, status: status)
     let object = event["object"] ?? .null
     guard event["type"] != "ERROR" else {
       throw APIFailure(status: Int(object["code"]?.int64 ?? 500), body: Bytes(object.text()))
     }
     failures = 0
-    version = Self.version(of: object) ?? version
+    version = Self.resourceVersion(of: object) ?? version
     switch event["type"]?.string {
     case "ADDED", "MODIFIED": return .changed(object)
     case "DELETED": return .removed(object)
@@ -85,7 +85,7 @@ public struct CollectionFollower: Sendable {
     }
   }
 
-  private static func version(of object: JSONValue) -> String? {
+  private static func resourceVersion(of object: JSONValue) -> String? {
     object["metadata"]?["resourceVersion"]?.string
   }
 }

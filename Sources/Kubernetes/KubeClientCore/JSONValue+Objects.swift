@@ -54,11 +54,11 @@ extension JSONValue {
     number.map { .number(JSONNumber(Int64($0))) } ?? .null
   }
 
-  public static func text(_ value: (some CustomStringConvertible)?) -> JSONValue {
+  public static func optionalString(_ value: (some CustomStringConvertible)?) -> JSONValue {
     value.map { .string($0.description) } ?? .null
   }
 
-  public static func texts(_ values: [some CustomStringConvertible]) -> JSONValue {
+  public static func stringArray(_ values: [some CustomStringConvertible]) -> JSONValue {
     .array(values.map { .string($0.description) })
   }
 }

@@ -9,13 +9,13 @@ public struct KubeconfigContext: Equatable, Sendable {
   public let serverName: String
   public let namespace: String
   /// The CA certificates, or nil to use the system's.
-  public let authority: PEM?
-  public let certificate: PEM?
-  public let key: PEM?
+  public let authority: PEMSource?
+  public let certificate: PEMSource?
+  public let key: PEMSource?
   public let token: String?
 
   /// PEM data in a kubeconfig, as a file path or as embedded text.
-  public enum PEM: Equatable, Sendable {
+  public enum PEMSource: Equatable, Sendable {
     case file(String)
     case text(Bytes)
   }
@@ -39,18 +39,18 @@ public struct KubeconfigContext: Equatable, Sendable {
     guard let name = name ?? current else {
       throw APIFailure("current-context is not set; select a context with --context")
     }
-    let context = try Self.entry("context", name, in: configs).json
-    let (cluster, clusterDirectory) = try Self.entry(
+    let context = try Self.findEntry("context", name, in: configs).json
+    let (cluster, clusterDirectory) = try Self.findEntry(
       "cluster", context["cluster"]?.string ?? "", in: configs)
-    let (user, directory) = try Self.entry("user", context["user"]?.string ?? "", in: configs)
+    let (user, directory) = try Self.findEntry("user", context["user"]?.string ?? "", in: configs)
     try Self.rejectUnsupported(["insecure-skip-tls-verify", "proxy-url"], in: cluster)
     try Self.rejectUnsupported(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
-    server = try Self.server(cluster["server"]?.string ?? "")
+    server = try Self.parseServerURL(cluster["server"]?.string ?? "")
     serverName = cluster["tls-server-name"]?.string ?? server.host
     namespace = context["namespace"]?.string.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
-    authority = try Self.pem("certificate-authority", in: cluster, directory: clusterDirectory)
-    certificate = try Self.pem("client-certificate", in: user, directory: directory)
-    key = try Self.pem("client-key", in: user, directory: directory)
+    authority = try Self.pemSource("certificate-authority", in: cluster, directory: clusterDirectory)
+    certificate = try Self.pemSource("client-certificate", in: user, directory: directory)
+    key = try Self.pemSource("client-key", in: user, directory: directory)
     token = user["token"]?.string?.filter { !$0.isWhitespace }
     guard (certificate == nil) == (key == nil) else {
       throw APIFailure("client-certificate and client-key must be set together")
@@ -63,7 +63,7 @@ public struct KubeconfigContext: Equatable, Sendable {
 
   private typealias Entry = (json: JSONValue, directory: String)
 
-  private static func entry(_ kind: String, _ name: String, in configs: [Entry])
+  private static func findEntry(_ kind: String, _ name: String, in configs: [Entry])
     throws(APIFailure) -> Entry
   {
     for config in configs {
@@ -82,15 +82,15 @@ public struct KubeconfigContext: Equatable, Sendable {
         + "certificate-authority and either a client certificate or a token")
   }
 
-  private static func server(_ text: String) throws(APIFailure) -> URL {
+  private static func parseServerURL(_ text: String) throws(APIFailure) -> URL {
     let invalidURL = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
     guard let url = try? URL(text) else { throw invalidURL }
     guard url.scheme == "https", url.target == "/" else { throw invalidURL }
     return url
   }
 
-  private static func pem(_ field: String, in entry: JSONValue, directory: String)
-    throws(APIFailure) -> PEM?
+  private static func pemSource(_ field: String, in entry: JSONValue, directory: String)
+    throws(APIFailure) -> PEMSource?
   {
     if let data = entry[field + "-data"]?.string, !data.isEmpty {
       guard let text = Base64.decode(data.filter { !$0.isWhitespace }) else {

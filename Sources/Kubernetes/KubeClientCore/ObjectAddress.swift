@@ -24,7 +24,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Returns an object of this kind and name with the given additional fields.
-  public func object(_ fields: JSONValue = [:]) -> JSONValue {
+  public func makeObject(_ fields: JSONValue = [:]) -> JSONValue {
     var metadata = JSONObject()
     metadata["name"] = .string(name)
     metadata["namespace"] = namespace.map(JSONValue.string)
@@ -43,10 +43,10 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
 
   public var collectionPath: String {
     let scope = namespace.map { "/namespaces/\($0)" } ?? ""
-    return "\(Self.root(of: apiVersion))\(scope)/\(plural)"
+    return "\(Self.pathPrefix(of: apiVersion))\(scope)/\(plural)"
   }
 
-  public static func root(of apiVersion: String) -> String {
+  public static func pathPrefix(of apiVersion: String) -> String {
     (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }
 

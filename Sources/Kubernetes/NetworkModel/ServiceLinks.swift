@@ -17,12 +17,12 @@ public enum ServiceLinks {
   /// A desired pod lists the Services of its namespace if there are at most this many.
   public static let listedMax = 16
 
-  public static func prefix(of namespace: String) -> Bytes {
+  public static func keyPrefix(of namespace: String) -> Bytes {
     Bytes("/network/services/\(namespace)/")
   }
 
   /// Returns the entry of a Service, or nil if it has no cluster IP.
-  public static func entry(_ service: ServiceRecord) -> JSONValue? {
+  public static func linkEntry(_ service: ServiceRecord) -> JSONValue? {
     guard let address = service.prefersIPv6 ? service.clusterIPs.last : service.clusterIPs.first
     else { return nil }
     let ports = service.ports.map { port -> JSONValue in

@@ -1,7 +1,7 @@
 import Base
 
 /// A value that is computed on first access, and then cached.
-public final class Deferred<Value: Sendable>: Sendable {
+public final class LazilyComputed<Value: Sendable>: Sendable {
   private enum State {
     case pending(@Sendable () -> Value)
     case computed(Value)
@@ -15,7 +15,7 @@ public final class Deferred<Value: Sendable>: Sendable {
   }
 
   public var value: Value {
-    state.with { state in
+    state.withLock { state in
       switch state {
       case .computed(let value): return value
       case .pending(let compute):

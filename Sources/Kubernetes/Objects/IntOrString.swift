@@ -35,7 +35,7 @@ public enum IntOrString: Hashable, Sendable {
   /// Returns the integer, or the percentage of `total` (intstr.GetScaledValueFromIntOrPercent).
   /// Returns nil for any other string and on overflow. Kubernetes rounds maxSurge up and
   /// maxUnavailable down.
-  public func scaled(of total: Int64, rounding: Rounding) -> Int64? {
+  public func resolvedValue(of total: Int64, rounding: Rounding) -> Int64? {
     if case .int(let number) = self { return Int64(number) }
     guard let percent else { return nil }
     let (product, overflow) = percent.multipliedReportingOverflow(by: total)

@@ -4,7 +4,7 @@ public import JSON
 extension JSONObject {
   /// Modifies an object member in place. A missing member, or one of another type, is treated as an
   /// empty object.
-  public mutating func edit<Result, Failure: Error>(
+  public mutating func editMember<Result, Failure: Error>(
     _ name: String, _ body: (inout JSONObject) throws(Failure) -> Result
   ) throws(Failure) -> Result {
     var nested = extractObject(name)

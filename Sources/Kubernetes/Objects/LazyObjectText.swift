@@ -9,7 +9,7 @@ final class LazyObjectText: Sendable {
   private let key: StoreKey
   private let retainsTree: Bool
   private let subtrees: Guarded<SharedSubtrees>
-  private let parsed = Memo<ObjectContent>()
+  private let parsed = LazyValue<ObjectContent>()
 
   /// Returns nil if the text must be parsed immediately: it has no outline, is too long for the
   /// parser, or may have a different name than its key.
@@ -17,7 +17,7 @@ final class LazyObjectText: Sendable {
     _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {
     guard case .object(let object) = key, text.count <= JSONOptions().bytesMax,
-      let outline = JSONOutline(text),
+      let outline = JSONMemberOffsets(text),
       outline["metadata", "name"] == Bytes(JSONValue.string(object.name).text())
     else { return nil }
     indexFields = ObjectIndexFields(outline, isPod: object.kind == .pod)
@@ -32,7 +32,7 @@ final class LazyObjectText: Sendable {
   }
 
   private func parse() -> JSONObject {
-    let value = subtrees.with { subtrees -> JSONValue? in
+    let value = subtrees.withLock { subtrees -> JSONValue? in
       try? JSONValue(parsing: text, sharing: &subtrees)
     }
     guard let object = value?.object else { preconditionFailure("the text has an outline") }

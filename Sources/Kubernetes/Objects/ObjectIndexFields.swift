@@ -38,22 +38,22 @@ public struct ObjectIndexFields: Equatable, Sendable {
 
   /// Reads the fields from the JSON text without parsing the rest. The result is the same as with a
   /// full parse.
-  init(_ text: JSONOutline, isPod: Bool) {
-    uid = Self.value(text[Self.metadata, Self.uid])?.string ?? ""
+  init(_ text: JSONMemberOffsets, isPod: Bool) {
+    uid = Self.parseJSON(text[Self.metadata, Self.uid])?.string ?? ""
     owners =
-      Self.value(text[Self.metadata, Self.ownerReferences])?.array?
+      Self.parseJSON(text[Self.metadata, Self.ownerReferences])?.array?
       .compactMap { OwnerReference(.init(value: $0)) } ?? []
-    node = isPod ? Self.value(text[Self.spec, Self.nodeName])?.string ?? "" : ""
+    node = isPod ? Self.parseJSON(text[Self.spec, Self.nodeName])?.string ?? "" : ""
     guard isPod, let job else { return }
-    let phase = Self.value(text[Self.status, Self.phase])
-    let finalizers = Self.value(text[Self.metadata, Self.finalizers])?.array ?? []
+    let phase = Self.parseJSON(text[Self.status, Self.phase])
+    let finalizers = Self.parseJSON(text[Self.metadata, Self.finalizers])?.array ?? []
     if phase != "Succeeded" && phase != "Failed" || finalizers.contains(.string(Self.jobFinalizer))
     {
       trackingJob = job
     }
   }
 
-  private static func value(_ text: Bytes?) -> JSONValue? {
+  private static func parseJSON(_ text: Bytes?) -> JSONValue? {
     guard let text else { return nil }
     return try? JSONValue(parsing: text)
   }

@@ -40,7 +40,7 @@ public struct Quantity: Sendable {
   /// Returns nil if the text is invalid or the value exceeds 10^29. A binary value is capped at
   /// 2^63 - 1, as in Kubernetes.
   public init?(_ text: String) {
-    guard let parts = QuantityText(text) else { return nil }
+    guard let parts = QuantityTextParts(text) else { return nil }
     guard let magnitude = parts.nanos else { return nil }
     let isTiny = magnitude > 0 && magnitude < Self.nanosPerUnit
     self.init(
@@ -58,10 +58,10 @@ public struct Quantity: Sendable {
   }
 
   /// The value in units, rounded away from zero and clamped to Int64.
-  public var value: Int64 { rounded(by: Self.nanosPerUnit) }
+  public var value: Int64 { dividedAwayFromZero(by: Self.nanosPerUnit) }
 
   /// The value in thousandths, rounded away from zero and clamped to Int64.
-  public var milliValue: Int64 { rounded(by: Self.nanosPerMilli) }
+  public var milliValue: Int64 { dividedAwayFromZero(by: Self.nanosPerMilli) }
 
   /// The value in billionths, clamped to Int64.
   public var nanoValue: Int64 { Int64(clamping: nanos) }
@@ -92,7 +92,7 @@ public struct Quantity: Sendable {
     return Quantity(nanos: difference, format: isZero ? other.format : format)
   }
 
-  private func rounded(by divisor: Int128) -> Int64 {
+  private func dividedAwayFromZero(by divisor: Int128) -> Int64 {
     let quotient = nanos / divisor + (nanos % divisor).signum()
     return Int64(clamping: quotient)
   }
@@ -152,7 +152,7 @@ extension Quantity: CustomStringConvertible {
 // MARK: - Parsing
 
 /// The parts of a quantity's text.
-private struct QuantityText {
+private struct QuantityTextParts {
   var isNegative = false
   /// The digits without the point.
   var mantissa: Int128 = 0

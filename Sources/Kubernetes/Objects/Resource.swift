@@ -55,7 +55,7 @@ public final class Resource: Sendable {
     var isStored = false
     var options: [String: String] = [:]
     for column in columns.dropFirst(4) {
-      let (name, value) = SchemaReader.option(column)
+      let (name, value) = SchemaReader.parseOption(column)
       if name == "kept" { isStored = true } else { options[name] = value }
     }
     let version = SchemaReader.string(columns[1]).split(byte: "/")
@@ -66,9 +66,9 @@ public final class Resource: Sendable {
       isNamespaced: SchemaReader.string(columns[3]) == "namespaced")
     self.isStored = isStored
     singular = options["singular"] ?? ""
-    shortNames = SchemaReader.commaSeparated(options["short"] ?? "")
-    categories = SchemaReader.commaSeparated(options["categories"] ?? "")
-    verbs = SchemaReader.commaSeparated(options["verbs"] ?? "")
+    shortNames = SchemaReader.splitAtCommas(options["short"] ?? "")
+    categories = SchemaReader.splitAtCommas(options["categories"] ?? "")
+    verbs = SchemaReader.splitAtCommas(options["verbs"] ?? "")
     storageVersionHash = options["hash"] ?? ""
     self.subresources = subresources
   }
@@ -82,7 +82,7 @@ public struct ResourceTable: Sendable {
   private let byPlural: [String: [Resource]]
 
   /// The built-in resources.
-  public static let kubernetes = ResourceTable(reading: KubernetesText.resources)
+  public static let kubernetes = ResourceTable(reading: EmbeddedSchemaFiles.resources)
 
   /// The resources of `metrics.k8s.io`, which are measured on request and never stored.
   public static let metrics = ResourceTable(
@@ -132,11 +132,11 @@ extension ResourceTable {
     var resources: [Resource] = []
     var resourceLine: [ArraySlice<UInt8>] = []
     var subresources: [Resource.Subresource] = []
-    for columns in SchemaReader.words(text) {
+    for columns in SchemaReader.wordsByLine(text) {
       if columns[0].isEmpty {
         let name = SchemaReader.string(columns[1])
         let kind = SchemaReader.string(columns[2])
-        let verbs = SchemaReader.commaSeparated(SchemaReader.string(columns[3]))
+        let verbs = SchemaReader.splitAtCommas(SchemaReader.string(columns[3]))
         subresources.append(Resource.Subresource(name: name, kind: kind, verbs: verbs))
       } else {
         if !resourceLine.isEmpty { resources.append(Resource(resourceLine, subresources)) }

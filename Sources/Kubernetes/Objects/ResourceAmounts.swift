@@ -10,12 +10,12 @@ public struct ResourceAmounts: Hashable, Sendable {
   private var byName: [String: Int64] = [:]
 
   /// All other resources (`nvidia.com/gpu`, `hugepages-2Mi`), sorted by name.
-  public var others: [Named] {
+  public var others: [NamedAmount] {
     byName.isEmpty
-      ? [] : byName.sorted { $0.key < $1.key }.map { Named(name: $0.key, amount: $0.value) }
+      ? [] : byName.sorted { $0.key < $1.key }.map { NamedAmount(name: $0.key, amount: $0.value) }
   }
 
-  public struct Named: Equatable, Sendable {
+  public struct NamedAmount: Equatable, Sendable {
     public let name: String
     public var amount: Int64
   }

@@ -4,7 +4,7 @@ public import Base
 /// use OpenSSL, and nothing secret depends on this implementation.
 public enum SHA256 {
   public static func hash(_ text: String) -> Bytes {
-    Bytes(words(of: Array(text.utf8)).flatMap { bytes(of: UInt64($0), count: 4) })
+    Bytes(digestWords(of: Array(text.utf8)).flatMap { bigEndianBytes(of: UInt64($0), count: 4) })
   }
 
   private static let primes = (2...311).filter { number in
@@ -12,30 +12,30 @@ public enum SHA256 {
   }
 
   /// The constants are the first 32 bits of the fractions of the primes' roots (§4.2.2, §5.3.3).
-  private static let initialHash = primes.prefix(8).map { fraction(Double($0).squareRoot()) }
+  private static let initialHash = primes.prefix(8).map { fractionalBits(Double($0).squareRoot()) }
   private static let constants = primes.map { prime in
     // Newton's method converges on each cube root long before the last iteration.
-    fraction((0..<40).reduce(2.0) { root, _ in (2 * root + Double(prime) / (root * root)) / 3 })
+    fractionalBits((0..<40).reduce(2.0) { root, _ in (2 * root + Double(prime) / (root * root)) / 3 })
   }
 
-  private static func fraction(_ root: Double) -> UInt32 {
+  private static func fractionalBits(_ root: Double) -> UInt32 {
     UInt32(truncatingIfNeeded: UInt64(root * 4_294_967_296))
   }
 
-  private static func bytes(of number: UInt64, count: Int) -> [UInt8] {
+  private static func bigEndianBytes(of number: UInt64, count: Int) -> [UInt8] {
     (0..<count).reversed().map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
   }
 
-  private static func words(of message: [UInt8]) -> [UInt32] {
+  private static func digestWords(of message: [UInt8]) -> [UInt32] {
     var padded = message + [0x80]
     while padded.count % 64 != 56 { padded.append(0) }
-    padded += bytes(of: UInt64(message.count) * 8, count: 8)
+    padded += bigEndianBytes(of: UInt64(message.count) * 8, count: 8)
     return stride(from: 0, to: padded.count, by: 64).reduce(initialHash) { hash, offset in
-      zip(hash, compressed(hash, padded[offset..<offset + 64])).map { $0 &+ $1 }
+      zip(hash, compressBlock(hash, padded[offset..<offset + 64])).map { $0 &+ $1 }
     }
   }
 
-  private static func compressed(_ hash: [UInt32], _ block: ArraySlice<UInt8>) -> [UInt32] {
+  private static func compressBlock(_ hash: [UInt32], _ block: ArraySlice<UInt8>) -> [UInt32] {
     func rotatedXOR(_ word: UInt32, _ counts: Int...) -> UInt32 {
       counts.reduce(0) { $0 ^ (word >> $1 | word << (32 - $1)) }
     }

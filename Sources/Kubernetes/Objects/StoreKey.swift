@@ -19,7 +19,7 @@ public struct ObjectKey: Hashable, Sendable {
 extension ObjectKey {
   /// Compares bytes, as the store does: the names of RBAC objects need not be ASCII.
   public static func == (left: Self, right: Self) -> Bool {
-    left.name.hasBytes(of: right.name) && left.namespace.hasBytes(of: right.namespace)
+    left.name.hasSameBytes(of: right.name) && left.namespace.hasSameBytes(of: right.namespace)
       && left.kind == right.kind
   }
 }
@@ -92,7 +92,7 @@ extension StoreKey {
     case .actualProxy(let node): Bytes("/nodes/\(node)/actual/proxy")
     case .heartbeat(let node): Bytes("/nodes/\(node)/heartbeat")
     case .candidate(let component, let lease):
-      Bytes("/election/\(component)/\(Hex.digits(UInt64(bitPattern: lease)))")
+      Bytes("/election/\(component)/\(Hex.zeroPadded(UInt64(bitPattern: lease)))")
     case .allocation(let pool, let name): Bytes("/allocations/\(pool.rawValue)/\(name)")
     case .record(let key): key.bytes
     case .drain(let uid): Bytes("/network/drains/\(uid)")
@@ -194,7 +194,7 @@ extension Bytes {
 }
 
 /// Keys that are listed and watched together.
-public enum Collection: Hashable, Sendable {
+public enum KeyCollection: Hashable, Sendable {
   /// `/registry/`: the objects of every kind, for a component that serves them all
   case registry
   /// `/registry/<plural>/`
@@ -213,7 +213,7 @@ public enum Collection: Hashable, Sendable {
   case network
 }
 
-extension Collection: Comparable {
+extension KeyCollection: Comparable {
   public var prefix: Bytes {
     switch self {
     case .registry, .customObjects: Bytes("/registry/")
@@ -230,12 +230,12 @@ extension Collection: Comparable {
     if case .group = self { true } else { false }
   }
 
-  public static func < (left: Collection, right: Collection) -> Bool { left.prefix < right.prefix }
+  public static func < (left: KeyCollection, right: KeyCollection) -> Bool { left.prefix < right.prefix }
 }
 
 extension StoreKey {
   /// The collection that contains the key.
-  public var collection: Collection {
+  public var collection: KeyCollection {
     switch self {
     case .object(let key): key.kind.collection
     case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
@@ -250,5 +250,5 @@ extension StoreKey {
 
 extension Kind {
   /// The collection in which the kind's objects are listed and watched.
-  public var collection: Collection { isCustom ? .group(group) : .objects(self) }
+  public var collection: KeyCollection { isCustom ? .group(group) : .objects(self) }
 }

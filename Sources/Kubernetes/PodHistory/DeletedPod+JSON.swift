@@ -45,7 +45,7 @@ extension DeletedPod.Container {
 
   fileprivate init(_ json: JSONValue) {
     self.init(name: json[text: "name"], image: json[text: "image"])
-    peak = Usage(json["peak"])
+    peak = ResourceUsage(json["peak"])
     attempts = json[list: "attempts"].compactMap(DeletedPod.Attempt.init)
   }
 }

@@ -26,7 +26,7 @@ public struct DeletedPod: Equatable, Sendable {
     public var name: String
     public var image: String
     /// The peak usage across all attempts, or nil if none was measured.
-    public var peak: Usage?
+    public var peak: ResourceUsage?
     /// At most the last two attempts, oldest first.
     public var attempts: [Attempt] = []
 
@@ -112,7 +112,7 @@ public struct DeletedPod: Equatable, Sendable {
     }
   }
 
-  public mutating func add(_ others: [Event]) {
+  public mutating func mergeEvents(_ others: [Event]) {
     let new = others.filter { !events.contains(where: $0.isDuplicate) }
     events = (new + events).sorted { $0.lastSeen < $1.lastSeen }
   }

@@ -68,16 +68,16 @@ public struct DeletedPodQuery: Equatable, Sendable {
     let scope = namespace.isEmpty ? [] : ["namespaces", namespace]
     let parts = scope + ["gonepods"] + (name.isEmpty ? [] : [name])
     let path = parts.map(PercentEncoding.encoded).joined(separator: "/")
-    return "/apis/\(Self.group)/v1/\(path)" + encoded(adding: [])
+    return "/apis/\(Self.group)/v1/\(path)" + queryString(adding: [])
   }
 
   /// The path and query for a request to a node agent.
   public var agentTarget: String {
     let scope = [("namespace", namespace), ("namespaceUID", namespaceUID), ("name", name)]
-    return "/gone" + encoded(adding: scope)
+    return "/gone" + queryString(adding: scope)
   }
 
-  private func encoded(adding scope: [(String, String)]) -> String {
+  private func queryString(adding scope: [(String, String)]) -> String {
     let parameters = [
       ("uid", uid), ("owner", owner), ("labelSelector", selectorText), ("limit", "\(limit)"),
     ]

@@ -23,23 +23,23 @@ public struct DeletedPodRetention: Sendable {
   }
 
   /// Adds a file, and returns the files that must be deleted to make room. Add files oldest first.
-  public mutating func add(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName] {
+  public mutating func addFile(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName] {
     let size = max(size, Self.fileBytesMin)
     namespaces[name.namespace, default: NamespaceFiles()].files.append((name, size))
     namespaces[name.namespace]?.bytes += size
     bytes += size
     var removed: [DeletedPodFileName] = []
     while bytes > bytesMax, let namespace = largestNamespace {
-      removed += remove(from: namespace, count: 1)
+      removed += removeOldestFiles(from: namespace, count: 1)
     }
     return removed
   }
 
   /// Removes and returns the files that are older than a day.
-  public mutating func expire(at now: WallTime) -> [DeletedPodFileName] {
+  public mutating func removeExpiredFiles(at now: WallTime) -> [DeletedPodFileName] {
     namespaces.keys.sorted().flatMap { namespace in
       let count = namespaces[namespace]?.files.prefix { $0.name.isExpired(at: now) }.count
-      return remove(from: namespace, count: count ?? 0)
+      return removeOldestFiles(from: namespace, count: count ?? 0)
     }
   }
 
@@ -50,7 +50,7 @@ public struct DeletedPodRetention: Sendable {
     }?.key
   }
 
-  private mutating func remove(from namespace: String, count: Int) -> [DeletedPodFileName] {
+  private mutating func removeOldestFiles(from namespace: String, count: Int) -> [DeletedPodFileName] {
     guard var entry = namespaces.removeValue(forKey: namespace) else { return [] }
     let removed = Array(entry.files.prefix(count))
     let freed = removed.map(\.bytes).reduce(0, +)

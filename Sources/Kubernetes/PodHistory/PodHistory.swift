@@ -7,7 +7,7 @@ public struct PodHistory: Equatable, Sendable {
   /// The events, most recently seen last.
   public private(set) var events: [DeletedPod.Event] = []
   /// The peak usage by container name.
-  public private(set) var peaks: [String: Usage] = [:]
+  public private(set) var peaks: [String: ResourceUsage] = [:]
 
   static let eventsMax = 50
   private static let format: JSONValue = "keelson.pod-history/1"
@@ -29,9 +29,9 @@ public struct PodHistory: Equatable, Sendable {
   }
 
   /// Updates the container's CPU and memory peaks independently.
-  public mutating func add(_ usage: Usage, of container: String) {
+  public mutating func add(_ usage: ResourceUsage, of container: String) {
     let peak = peaks[container] ?? .zero
-    peaks[container] = Usage(
+    peaks[container] = ResourceUsage(
       cpuNanocores: max(peak.cpuNanocores, usage.cpuNanocores),
       memoryBytes: max(peak.memoryBytes, usage.memoryBytes))
   }
@@ -49,6 +49,6 @@ public struct PodHistory: Equatable, Sendable {
   public init(file: Bytes) {
     guard let json = try? JSONValue(parsing: file), json["format"] == Self.format else { return }
     events = json[list: "events"].compactMap { DeletedPod.Event($0) }
-    for peak in json["peaks"]?.object?.members ?? [] { peaks[peak.name] = Usage(peak.value) }
+    for peak in json["peaks"]?.object?.members ?? [] { peaks[peak.name] = ResourceUsage(peak.value) }
   }
 }

@@ -15,27 +15,27 @@ public enum Keelson {
 
   private static func run(arguments: [String]) -> Int32 {
     if arguments.isEmpty, Machine.environmentValue("CNI_COMMAND") != nil {
-      return KeelsonPlugin.run()
+      return KeelsonCNIPlugin.run()
     }
-    if isDaemon(arguments) { OOMScore.protectDaemon() }
+    if isDaemon(arguments) { OOMScore.protectCurrentProcess() }
     // A DNS query takes microseconds, and would otherwise wait milliseconds for CPU time behind a
     // busy pod.
     if arguments.first == Command.dns.name { CPUPriority.preferLowLatency() }
     var arguments = withCommandFirst(arguments)
     do {
-      arguments = try UnprivilegedStart.perform(ifRequestedBy: arguments)
+      arguments = try UnprivilegedStart.dropPrivileges(ifRequestedBy: arguments)
     } catch {
       printError("cannot drop privileges: \(error)")
       return 1
     }
 
-    ProcessProblems.open()
+    ProcessProblems.createFile()
     if let code = Help.run(ifRequestedBy: arguments) { return code }
     guard let sidecar = components.first(where: { $0.name == arguments.first }) else {
       return commands.run(arguments)
     }
     do {
-      return sidecar.run(try SidecarDefaults.arguments(of: sidecar, Array(arguments.dropFirst())))
+      return sidecar.run(try SidecarDefaults.argumentsWithDefaults(of: sidecar, Array(arguments.dropFirst())))
     } catch {
       printError("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
       return 1

@@ -26,12 +26,12 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
-        let shutdown = NodeShutdown(
-          id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.bootID(),
+        let shutdown = NodeShutdownRequest(
+          id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
           graceSeconds: try values.graceSeconds("grace-period"),
           criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
         let files = try values.shutdownFiles()
-        try files.request(shutdown)
+        try files.writeRequest(shutdown)
         try await waitForShutdown(files, within: shutdown.timeMax, on: loop)
         printOutput(
           "All pods have stopped and their status is updated. The node rejects new pods "
@@ -48,7 +48,7 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { _ in
-        try values.shutdownFiles().cancel()
+        try values.shutdownFiles().cancelRequest()
         printOutput("The shutdown is canceled. The node accepts pods again.")
         return 0
       }
@@ -69,7 +69,7 @@ extension Command {
     async throws
   {
     let responseTimeout = Duration.seconds(15)
-    let stages: [(goal: [NodeShutdown.Progress], limit: Duration, failure: String)] = [
+    let stages: [(goal: [NodeShutdownRequest.Progress], limit: Duration, failure: String)] = [
       ([.stopping, .stopped, .reported], responseTimeout, "the node agent is not responding"),
       ([.stopped, .reported], timeMax, "timed out waiting for pods to stop"),
       (
@@ -92,19 +92,19 @@ extension Command {
 }
 
 extension FlagValues {
-  fileprivate func shutdownFiles() throws(BadFlag) -> ShutdownFiles {
+  fileprivate func shutdownFiles() throws(InvalidFlagError) -> ShutdownFiles {
     let directory = NodeDirectory(text("dir"))
     guard isGiven("dir"), directory.isUsed else {
       let example = ClusterDirectory.defaultPath + "/nodes/n1"
-      throw BadFlag("--dir must be set to the data directory of a node agent, such as \(example)")
+      throw InvalidFlagError("--dir must be set to the data directory of a node agent, such as \(example)")
     }
     return ShutdownFiles(directory)
   }
 
-  fileprivate func graceSeconds(_ name: String) throws(BadFlag) -> Int {
+  fileprivate func graceSeconds(_ name: String) throws(InvalidFlagError) -> Int {
     let seconds = Int(duration(name).components.seconds)
     guard (0...DisruptionSettings.graceSecondsLimit).contains(seconds) else {
-      throw BadFlag("--\(name): expected a duration from 0s to 24h")
+      throw InvalidFlagError("--\(name): expected a duration from 0s to 24h")
     }
     return seconds
   }

@@ -9,7 +9,7 @@ extension Command {
     "version", aliases: ["--version"],
     summary: "Print the version of this binary and of the running components."
   ) {
-    var flags = FlagSet.ofCluster("keelson version")
+    var flags = FlagSet.forClusterCommand("keelson version")
     flags.declare("client", .boolean, help: "print only the version and commit of this binary")
     flags.declare("short", .boolean, help: "print only the name and version of this binary")
     flags.declare(
@@ -33,14 +33,14 @@ extension Command {
           "Warning: the cluster directory \(clusterPath(values)) does not exist; "
             + "check --dir and KEELSON_DIR")
       }
-      printComponents(in: clusterPath(values))
+      printComponentVersions(in: clusterPath(values))
       return 0
     }
   }
 
-  private static func printComponents(in path: String) {
+  private static func printComponentVersions(in path: String) {
     do {
-      let rows = try ComponentVersion.running(in: ClusterDirectory(path)).map {
+      let rows = try ComponentVersion.runningVersions(in: ClusterDirectory(path)).map {
         [$0.name, $0.version, $0.commit]
       }
       guard !rows.isEmpty else { return }

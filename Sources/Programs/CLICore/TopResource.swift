@@ -29,16 +29,16 @@ public enum TopResource: String, CaseIterable, Sendable {
   }
 
   /// Formats an amount for a table, such as `250m` or `1.5Gi`. An unknown amount is a dash.
-  func text(_ amount: Int64?) -> String {
+  func formatAmount(_ amount: Int64?) -> String {
     guard let amount else { return "-" }
     switch self {
     case .cpu: return amount % 1000 == 0 ? "\(amount / 1000)" : "\(amount)m"
     case .pods: return "\(amount)"
-    case .memory, .storage: return Self.text(bytes: amount)
+    case .memory, .storage: return Self.format(bytes: amount)
     }
   }
 
-  private static func text(bytes: Int64) -> String {
+  private static func format(bytes: Int64) -> String {
     let units = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"]
     let power = units.indices.last { bytes >> (10 * $0) > 0 } ?? 0
     let unit = Int128(1) << (10 * power)

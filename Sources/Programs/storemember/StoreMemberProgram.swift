@@ -7,7 +7,7 @@ enum StoreMemberProgram {
   static func main() throws {
     Machine.enableHardwareChecksums()
     let arguments = Array(CommandLine.arguments.dropFirst())
-    let configuration = try EtcdOptions.configuration(arguments, environment: [:])
+    let configuration = try EtcdOptions.parseConfiguration(arguments, environment: [:])
     // No supervisor probes this program, so any unused signal will do.
     let signal = Signal(number: 23)
     Machine.exit(StoreProcess.run(configuration, arguments: arguments, livenessSignal: signal))

@@ -44,14 +44,14 @@ public struct ACMEKey: Sendable {
     }
     let names = DER.sequence(hosts.flatMap { DER.element(0x82, Array($0.utf8)) })
     let extensions = DER.sequence(
-      DER.sequence(DER.identifier(Self.subjectAltName) + DER.element(0x04, names)))
+      DER.sequence(DER.objectIdentifier(Self.subjectAltName) + DER.element(0x04, names)))
     let attribute = DER.sequence(
-      DER.identifier(Self.extensionRequest) + DER.element(0x31, extensions))
+      DER.objectIdentifier(Self.extensionRequest) + DER.element(0x31, extensions))
     let parts = [DER.integer([]), DER.sequence([]), publicKeyInfo, DER.element(0xA0, attribute)]
     let info = DER.sequence(Array(parts.joined()))
     let halves = try sign(Bytes(info)).array
     let signature = DER.integer(Array(halves.prefix(32))) + DER.integer(Array(halves.suffix(32)))
-    let signedWith = DER.sequence(DER.identifier(Self.ecdsaWithSHA256))
-    return Bytes(DER.sequence(info + signedWith + DER.bits(DER.sequence(signature))))
+    let signedWith = DER.sequence(DER.objectIdentifier(Self.ecdsaWithSHA256))
+    return Bytes(DER.sequence(info + signedWith + DER.bitString(DER.sequence(signature))))
   }
 }

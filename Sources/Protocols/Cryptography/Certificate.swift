@@ -86,7 +86,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   }
 
   /// Reads all certificates of a bundle, which has at least one.
-  public static func all(inPEM pem: Bytes) throws(CryptoError) -> [Certificate] {
+  public static func parseAll(inPEM pem: Bytes) throws(CryptoError) -> [Certificate] {
     let memory = try MemoryBIO(pem)
     let count =
       pem.text.split(separator: "-----BEGIN CERTIFICATE-----", omittingEmptySubsequences: false)
@@ -120,8 +120,8 @@ public struct CertificateIdentity: Hashable, Sendable {
   /// The subject's identity. Nil if it has no CN, or if a value contains a NUL byte, which only
   /// serves spoofing.
   public var identity: CertificateIdentity? {
-    guard let commonName = values(NID_commonName)?.last,
-      let organizations = values(NID_organizationName)
+    guard let commonName = subjectValues(NID_commonName)?.last,
+      let organizations = subjectValues(NID_organizationName)
     else { return nil }
     return CertificateIdentity(commonName: commonName, organizations: organizations)
   }
@@ -134,7 +134,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     return result == 1 ? Hex.encode(Bytes(digest)) : ""
   }
 
-  private func values(_ kind: Int32) -> [String]? {
+  private func subjectValues(_ kind: Int32) -> [String]? {
     guard let subject = unsafe X509_get_subject_name(pointer) else { return nil }
     var values: [String] = []
     var position: Int32 = -1

@@ -59,7 +59,7 @@ extension CertificateAuthority {
     }
     try Self.setSerialNumber(leaf)
     try Self.setIssuer(leaf, certificate)
-    for (kind, text) in options.extensions { try Self.extend(leaf, certificate, kind, text) }
+    for (kind, text) in options.extensions { try Self.addExtension(leaf, certificate, kind, text) }
     try Self.sign(leaf, with: key)
     return leaf
   }

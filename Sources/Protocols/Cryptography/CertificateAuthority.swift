@@ -62,11 +62,11 @@ public struct CertificateAuthority: Sendable {
     let profile = CertificateProfile(
       commonName: commonName, usage: .both, now: now, validity: validity)
     let key = try PrivateKey.generate()
-    let certificate = try unsafe unsigned(profile, key: key.pointer)
+    let certificate = try unsafe makeUnsignedCertificate(profile, key: key.pointer)
     try setIssuer(certificate, certificate)
-    try extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0")
-    try extend(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign")
-    try extend(certificate, certificate, NID_subject_key_identifier, "hash")
+    try addExtension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0")
+    try addExtension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign")
+    try addExtension(certificate, certificate, NID_subject_key_identifier, "hash")
     try sign(certificate, with: key)
     return CertificateAuthority(certificate: certificate, key: key)
   }
@@ -89,23 +89,23 @@ public struct CertificateAuthority: Sendable {
   private func issue(
     _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
-    let leaf = try unsafe CertificateAuthority.unsigned(profile, key: key)
+    let leaf = try unsafe CertificateAuthority.makeUnsignedCertificate(profile, key: key)
     try CertificateAuthority.setIssuer(leaf, certificate)
     let extend = { (kind: Int32, text: String) throws(CryptoError) in
-      try CertificateAuthority.extend(leaf, certificate, kind, text)
+      try CertificateAuthority.addExtension(leaf, certificate, kind, text)
     }
     try extend(NID_basic_constraints, "critical,CA:FALSE")
     try extend(NID_key_usage, "critical,digitalSignature")
     try extend(NID_ext_key_usage, profile.usage.text)
     try extend(NID_subject_key_identifier, "hash")
     try extend(NID_authority_key_identifier, "keyid:always")
-    let names = try profile.alternativeNames()
+    let names = try profile.subjectAltNameText()
     if !names.isEmpty { try extend(NID_subject_alt_name, names) }
     try CertificateAuthority.sign(leaf, with: self.key)
     return leaf
   }
 
-  private static func unsigned(
+  private static func makeUnsignedCertificate(
     _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
     // Safety: the certificate owns the pointer that OpenSSL returned, and every call below borrows
@@ -122,8 +122,8 @@ public struct CertificateAuthority: Sendable {
     guard let subject = unsafe X509_get_subject_name(pointer) else {
       throw .library(reason: popOpenSSLError())
     }
-    for organization in profile.organizations { try unsafe addName(subject, "O", organization) }
-    try unsafe addName(subject, "CN", profile.commonName)
+    for organization in profile.organizations { try unsafe addNameEntry(subject, "O", organization) }
+    try unsafe addNameEntry(subject, "CN", profile.commonName)
     return certificate
   }
 
@@ -137,7 +137,7 @@ public struct CertificateAuthority: Sendable {
     else { throw .library(reason: popOpenSSLError()) }
   }
 
-  private static func addName(
+  private static func addNameEntry(
     _ subject: OpaquePointer, _ field: String, _ text: String
   ) throws(CryptoError) {
     let bytes = Array(text.utf8)
@@ -155,7 +155,7 @@ public struct CertificateAuthority: Sendable {
     else { throw .library(reason: popOpenSSLError()) }
   }
 
-  static func extend(
+  static func addExtension(
     _ leaf: Certificate, _ issuer: Certificate, _ kind: Int32, _ text: String
   ) throws(CryptoError) {
     guard unsafe copenssl_add_extension(leaf.pointer, issuer.pointer, kind, text) == 1 else {
@@ -183,7 +183,7 @@ extension CertificateProfile.Usage {
 extension CertificateProfile {
   /// Returns the subjectAltName extension's text. Names are validated, because a comma would start
   /// another name.
-  fileprivate func alternativeNames() throws(CryptoError) -> String {
+  fileprivate func subjectAltNameText() throws(CryptoError) -> String {
     let names = hostNames.map { "DNS:" + $0 } + addresses.map { "IP:" + $0 }
     for name in names {
       let isClean = name.utf8.allSatisfy { byte in

@@ -42,7 +42,7 @@ internal import COpenSSL
   }
 
   public convenience init(of key: PrivateKey) throws(CryptoError) {
-    try self.init(der: try unsafe Self.subjectInfo(of: key.pointer))
+    try self.init(der: try unsafe Self.subjectPublicKeyInfo(of: key.pointer))
   }
 
   /// Reads a SubjectPublicKeyInfo (RFC 5280 section 4.1.2.7).
@@ -59,7 +59,7 @@ internal import COpenSSL
 
   /// SubjectPublicKeyInfo in DER (RFC 5280 section 4.1.2.7).
   public func der() throws(CryptoError) -> Bytes {
-    try unsafe Self.subjectInfo(of: pointer)
+    try unsafe Self.subjectPublicKeyInfo(of: pointer)
   }
 
   public func pem() throws(CryptoError) -> Bytes {
@@ -72,7 +72,7 @@ internal import COpenSSL
 
   var isP256: Bool { unsafe copenssl_is_p256(pointer) == 1 }
 
-  private static func subjectInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
+  private static func subjectPublicKeyInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
     var start: UnsafeMutablePointer<UInt8>?
     let count = unsafe i2d_PUBKEY(pointer, &start)
     guard count > 0, let start = unsafe start else { throw .library(reason: popOpenSSLError()) }

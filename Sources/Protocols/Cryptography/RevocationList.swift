@@ -15,7 +15,7 @@ internal import COpenSSL
   }
 
   /// Reads all lists of a PEM file, or the list of a DER file.
-  static func all(inFile path: String) throws(CryptoError) -> [RevocationList] {
+  static func loadAll(inFile path: String) throws(CryptoError) -> [RevocationList] {
     ERR_clear_error()
     defer { ERR_clear_error() }
     guard let file = unsafe BIO_new_file(path, "rb") else {

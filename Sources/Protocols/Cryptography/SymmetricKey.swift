@@ -36,14 +36,14 @@ public struct SymmetricKey: EncryptionKey {
 
   /// A fingerprint that identifies the key without revealing it.
   public var name: UInt64 {
-    derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    deriveKey(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
   }
 
   /// Encrypts a message of less than 2 GiB, and binds it to `context`, which is not stored.
   public func seal(_ plain: Bytes, context: Bytes) -> Bytes {
     let salt = SecureRandom.bytes(Self.saltBytes)
     var tag = [UInt8](repeating: 0, count: Self.tagBytes)
-    guard let body = crypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
+    guard let body = encryptOrDecrypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
       preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())")
     }
     return Bytes(joining: [salt, body, Bytes(tag)])
@@ -54,12 +54,12 @@ public struct SymmetricKey: EncryptionKey {
     let end = sealed.count - Self.tagBytes
     guard end >= Self.saltBytes, end <= Int32.max else { return nil }
     var tag = sealed.dropFirst(end).array
-    return crypt(
+    return encryptOrDecrypt(
       sealed[Self.saltBytes..<end], salt: sealed.prefix(Self.saltBytes), context: context,
       tag: &tag, isSealing: false)
   }
 
-  private func derive(from input: Bytes) -> [UInt8] {
+  private func deriveKey(from input: Bytes) -> [UInt8] {
     var key = [UInt8](repeating: 0, count: Self.byteCount)
     // Safety: each array is borrowed for the call, and its count is given with it.
     let result = unsafe EVP_Q_mac(
@@ -70,14 +70,14 @@ public struct SymmetricKey: EncryptionKey {
   }
 
   /// Encrypts and fills in the tag, or decrypts and checks it.
-  private func crypt(
+  private func encryptOrDecrypt(
     _ input: Bytes, salt: Bytes, context: Bytes, tag: inout [UInt8], isSealing: Bool
   ) -> Bytes? {
     // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none on
     // finalization.
     let cipher = unsafe EVP_CIPHER_CTX_new()
     defer { unsafe EVP_CIPHER_CTX_free(cipher) }
-    let (source, key, tagBytes) = (input.array, derive(from: salt), Int32(Self.tagBytes))
+    let (source, key, tagBytes) = (input.array, deriveKey(from: salt), Int32(Self.tagBytes))
     var output = [UInt8](repeating: 0, count: source.count)
     var (count, end): (Int32, UInt8) = (0, 0)
     guard

@@ -242,7 +242,7 @@ public final class TLSContext: Sendable {
     unsafe copenssl_ask_nobody(pointer)
     if let protocols = unsafe protocols { unsafe copenssl_offer_protocols(pointer, protocols) }
     if let credentials = settings.credentials { try load(credentials) }
-    try trust(settings)
+    try configurePeerVerification(settings)
   }
 
   deinit {
@@ -269,7 +269,7 @@ public final class TLSContext: Sendable {
     }
   }
 
-  private func trust(_ settings: TLSSettings) throws(CryptoError) {
+  private func configurePeerVerification(_ settings: TLSSettings) throws(CryptoError) {
     let mode: Int32 =
       switch settings.verification {
       case .required: SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT
@@ -325,7 +325,7 @@ public final class TLSContext: Sendable {
   }
 
   private func trust(pem: Bytes) throws(CryptoError) {
-    for caCertificate in try Certificate.all(inPEM: pem) {
+    for caCertificate in try Certificate.parseAll(inPEM: pem) {
       guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), caCertificate.pointer) == 1
       else { throw .library(reason: popOpenSSLError()) }
     }

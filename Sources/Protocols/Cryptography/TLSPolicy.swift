@@ -23,7 +23,7 @@ public struct TLSPolicy: Hashable, Sendable {
 
   // Safety: the pointers are valid during each call, and OpenSSL copies the strings.
   func configure(context: OpaquePointer) throws(CryptoError) {
-    let names = try cipherSuites.map(Self.libraryName(of:))
+    let names = try cipherSuites.map(Self.openSSLCipherName(of:))
     let modern = names.filter { $0.hasPrefix(bytes: "TLS_") }.joined(separator: ":")
     let legacy = names.filter { !$0.hasPrefix(bytes: "TLS_") }.joined(separator: ":")
     let lowest = legacy.isEmpty && !modern.isEmpty ? Version.tls13 : versionMin
@@ -38,10 +38,10 @@ public struct TLSPolicy: Hashable, Sendable {
     if !legacy.isEmpty { results.append(Int(unsafe SSL_CTX_set_cipher_list(context, legacy))) }
     if !modern.isEmpty { results.append(Int(unsafe SSL_CTX_set_ciphersuites(context, modern))) }
     guard !results.contains(0) else { throw .invalidPolicy(reason: popOpenSSLError()) }
-    if let revocationFile { _ = try RevocationList.all(inFile: revocationFile) }
+    if let revocationFile { _ = try RevocationList.loadAll(inFile: revocationFile) }
   }
 
-  private static func libraryName(of suite: String) throws(CryptoError) -> String {
+  private static func openSSLCipherName(of suite: String) throws(CryptoError) -> String {
     // Go also accepts the ChaCha20 suites without the name of their hash.
     let standard = suite.hasSuffix(bytes: "_POLY1305") ? suite + "_SHA256" : suite
     let name = unsafe String(cString: OPENSSL_cipher_name(standard))
@@ -71,7 +71,7 @@ public struct TLSPolicy: Hashable, Sendable {
     guard let revocationFile else { return }
     let lists: [RevocationList]
     do {
-      lists = try RevocationList.all(inFile: revocationFile)
+      lists = try RevocationList.loadAll(inFile: revocationFile)
     } catch {
       throw .certificateRejected(code: Int(X509_V_ERR_UNABLE_TO_GET_CRL), reason: error.description)
     }

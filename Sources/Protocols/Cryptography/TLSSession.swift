@@ -29,7 +29,7 @@ internal import COpenSSL
 
   public private(set) var state = State.handshaking
 
-  private enum Bounds {
+  private enum BufferLimits {
     /// The maximum plaintext size of a record (RFC 8446 section 5.1).
     static let recordBytes = 16 << 10
     /// The amount of plaintext to encrypt before draining the ciphertext.
@@ -104,7 +104,7 @@ internal import COpenSSL
       unsafe BIO_write(incoming, $0.baseAddress, Int32($0.count))
     }
     precondition(written == ciphertext.count, "out of memory for TLS data")
-    if ciphertext.count > Bounds.retainedBytes / 2 { hasLargeInputBuffer = true }
+    if ciphertext.count > BufferLimits.retainedBytes / 2 { hasLargeInputBuffer = true }
   }
 
   public var hasOutput: Bool { unsafe copenssl_pending(outgoing) > 0 }
@@ -116,7 +116,7 @@ internal import COpenSSL
 
   /// Moves the pending ciphertext to the end of `buffer`.
   public func takeOutput(into buffer: inout ByteBuffer) {
-    takeOutput(into: &buffer, retaining: Bounds.retainedBytes)
+    takeOutput(into: &buffer, retaining: BufferLimits.retainedBytes)
   }
 
   private func takeOutput(into buffer: inout ByteBuffer, retaining retainedBytes: Int) {
@@ -134,7 +134,7 @@ internal import COpenSSL
   /// Advances the handshake with the received ciphertext and returns true once the session is open.
   /// Output may be pending afterwards, including an alert after an error. Takes about a millisecond
   /// of CPU time.
-  public func handshake() throws(TLSError) -> Bool {
+  public func advanceHandshake() throws(TLSError) -> Bool {
     guard state == .handshaking else { return true }
     clearErrorQueue()
     let outcome = unsafe SSL_do_handshake(ssl)
@@ -196,7 +196,7 @@ internal import COpenSSL
   /// needed. Sets `state` to closed on the peer's close_notify.
   public func read(into buffer: inout ByteBuffer, upTo count: Int) throws(TLSError) -> Bool {
     guard state == .open else { return false }
-    defer { releaseInput() }
+    defer { shrinkInputBuffer() }
     var moved = 0
     while moved < count {
       let readCount = readRecord(into: &buffer)
@@ -219,10 +219,10 @@ internal import COpenSSL
   }
 
   /// Shrinks the input buffer after a burst.
-  private func releaseInput() {
+  private func shrinkInputBuffer() {
     guard hasLargeInputBuffer, unsafe copenssl_pending(incoming) == 0 else { return }
     hasLargeInputBuffer = false
-    unsafe copenssl_empty(incoming, Bounds.retainedBytes)
+    unsafe copenssl_empty(incoming, BufferLimits.retainedBytes)
   }
 
   /// Returns the result of SSL_read. A positive value is the number of bytes appended.
@@ -231,7 +231,7 @@ internal import COpenSSL
     // Safety: OpenSSL writes at most the buffer's length and returns the count. Only those bytes
     // are read.
     return unsafe withUnsafeTemporaryAllocation(
-      byteCount: Bounds.recordBytes, alignment: 16
+      byteCount: BufferLimits.recordBytes, alignment: 16
     ) { scratch in
       let readCount = unsafe SSL_read(ssl, scratch.baseAddress, Int32(scratch.count))
       if readCount > 0 {
@@ -270,11 +270,11 @@ internal import COpenSSL
   /// OpenSSL's buffer stays small.
   public func write(_ plaintext: Bytes, into buffer: inout ByteBuffer) throws(TLSError) {
     var rest = plaintext
-    if rest.count > Bounds.recordBytes { buffer.reserve(rest.count + rest.count >> 7) }
-    while rest.count > Bounds.sliceBytes {
-      try write(rest.prefix(Bounds.sliceBytes))
+    if rest.count > BufferLimits.recordBytes { buffer.reserve(rest.count + rest.count >> 7) }
+    while rest.count > BufferLimits.sliceBytes {
+      try write(rest.prefix(BufferLimits.sliceBytes))
       takeOutput(into: &buffer, retaining: .max)
-      rest = rest.dropFirst(Bounds.sliceBytes)
+      rest = rest.dropFirst(BufferLimits.sliceBytes)
     }
     try write(rest)
     takeOutput(into: &buffer)

@@ -34,7 +34,7 @@ public struct TokenSigner: Sendable {
   }
 
   /// Returns a signed token. The claims are the text of a JSON object (RFC 7519 section 4).
-  public func token(claims: Bytes) throws(CryptoError) -> String {
+  public func signToken(claims: Bytes) throws(CryptoError) -> String {
     let signed = encodedHeader + Base64.encodeURL(claims)
     return try signed + "." + Base64.encodeURL(ES256.signature(of: Bytes(signed), by: key))
   }
@@ -58,12 +58,12 @@ public struct TokenVerifier: Sendable {
   }
 
   /// Verifies the signature and returns the claims. Times and audiences are not validated.
-  public func claims(of token: String) throws(TokenError) -> Bytes {
+  public func verifiedClaims(of token: String) throws(TokenError) -> Bytes {
     guard token.utf8.count <= Self.bytesMax else { throw .malformed }
     let parts = token.split(byte: ".", omittingEmptySubsequences: false)
     guard parts.count == 3, let head = Base64.decodeURL(String(parts[0])),
       let claims = Base64.decodeURL(String(parts[1])),
-      let signature = Base64.decodeURL(String(parts[2])), let header = Self.object(head),
+      let signature = Base64.decodeURL(String(parts[2])), let header = Self.parseObject(head),
       header["crit"] == nil, header["b64"] == nil
     else { throw .malformed }
     let algorithm = header["alg"]?.string ?? ""
@@ -78,15 +78,15 @@ public struct TokenVerifier: Sendable {
     return claims
   }
 
-  private static func object(_ bytes: Bytes) -> JSONObject? {
+  private static func parseObject(_ bytes: Bytes) -> JSONObject? {
     try? JSONValue(parsing: bytes).object
   }
 
   /// Returns the keys as a JWK Set for external verifiers (RFC 7517 section 5).
-  public func keySet() throws(CryptoError) -> Bytes {
+  public func jwkSet() throws(CryptoError) -> Bytes {
     var set: [JSONValue] = []
     for (id, key) in keys {
-      let point = try ES256.point(of: key)
+      let point = try ES256.publicPointCoordinates(of: key)
       set.append([
         "use": "sig", "kty": "EC", "kid": .string(id), "crv": "P-256", "alg": "ES256",
         "x": .string(Base64.encodeURL(point.prefix(ES256.count / 2))),
@@ -110,7 +110,7 @@ private enum ES256 {
   static let count = 64
 
   /// Returns the x and y coordinates of the public point (RFC 7518 section 6.2.1).
-  static func point(of key: PublicKey) throws(CryptoError) -> Bytes {
+  static func publicPointCoordinates(of key: PublicKey) throws(CryptoError) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: OpenSSL writes 64 bytes during the call.
     let found = unsafe output.withUnsafeMutableBufferPointer { target in

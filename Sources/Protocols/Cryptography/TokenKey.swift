@@ -4,14 +4,14 @@ internal import JSON
 
 /// A key that signs and verifies JSON Web Tokens with one configured algorithm.
 public struct TokenKey: Sendable {
-  private enum Material {
+  private enum KeyMaterial {
     case secret(Bytes)
     /// Without the private key, tokens can only be verified.
     case pair(PublicKey, PrivateKey?)
   }
 
   private let algorithm: SignatureAlgorithm
-  private let material: Material
+  private let material: KeyMaterial
   /// Longer tokens are rejected without being read.
   private static let tokenBytesMax = 16 << 10
 
@@ -38,7 +38,7 @@ public struct TokenKey: Sendable {
 
   /// Returns a token with these claims, which are the text of a JSON object; nil without a private
   /// key.
-  public func token(claims: Bytes) -> String? {
+  public func signToken(claims: Bytes) -> String? {
     let header = Bytes(#"{"alg":"\#(algorithm.name)","typ":"JWT"}"#)
     let signed = Base64.encodeURL(header) + "." + Base64.encodeURL(claims)
     let signature: Bytes? =
@@ -51,8 +51,8 @@ public struct TokenKey: Sendable {
 
   /// Returns the claims of a token that this key has signed, and nil for any other token. The
   /// caller checks the claims.
-  public func claims(of token: Bytes) -> Bytes? {
-    guard token.count <= Self.tokenBytesMax, let parts = SignedToken(token.text),
+  public func verifiedClaims(of token: Bytes) -> Bytes? {
+    guard token.count <= Self.tokenBytesMax, let parts = UnverifiedToken(token.text),
       parts.algorithm == algorithm
     else { return nil }
     switch material {
@@ -70,7 +70,7 @@ public struct TokenKey: Sendable {
 }
 
 /// The parts of a JSON Web Token whose signature is not verified yet (RFC 7515 section 7.1).
-struct SignedToken {
+struct UnverifiedToken {
   let algorithm: SignatureAlgorithm
   /// The text that the signature covers.
   let signed: Bytes

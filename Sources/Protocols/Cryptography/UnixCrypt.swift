@@ -16,11 +16,11 @@ public enum UnixCrypt {
     let checksum: [UInt8]
     switch parts[1] {
     case "1", "apr1":
-      checksum = md5(password, salt: salt.prefix(8), prefix: Bytes("$\(parts[1])$"))
+      checksum = md5Crypt(password, salt: salt.prefix(8), prefix: Bytes("$\(parts[1])$"))
     case "5", "6":
       guard let rounds = parts.count == 4 ? 5000 : UInt32(parts[2].removingPrefix("rounds=") ?? "")
       else { return false }
-      checksum = sha(parts[1] == "5" ? .sha256 : .sha512, password, salt.prefix(16), Int(rounds))
+      checksum = shaCrypt(parts[1] == "5" ? .sha256 : .sha512, password, salt.prefix(16), Int(rounds))
     default: return Bcrypt.matches(password, hash: Bytes(hash))
     }
     let expected = Array(parts[parts.count - 1].utf8)
@@ -29,29 +29,29 @@ public enum UnixCrypt {
     return unsafe CRYPTO_memcmp(checksum, expected, expected.count) == 0
   }
 
-  private static func md5(_ password: Bytes, salt: Bytes, prefix: Bytes) -> [UInt8] {
+  private static func md5Crypt(_ password: Bytes, salt: Bytes, prefix: Bytes) -> [UInt8] {
     let filler = cycled(digest([password, salt, password], .md5), count: password.count)
     let bits = lengthBits(of: password).map { $0 ? Bytes([0]) : password.prefix(1) }
     let start = digest([password, prefix, salt, filler] + bits, .md5)
     return encode(
-      stretch(start, .md5, password, salt, rounds: 1000),
+      applyHashRounds(start, .md5, password, salt, rounds: 1000),
       groups: [[0, 6, 12], [1, 7, 13], [2, 8, 14], [3, 9, 15], [4, 10, 5], [11]])
   }
 
   /// Drepper, "Unix crypt using SHA-256 and SHA-512", 2007.
-  private static func sha(
+  private static func shaCrypt(
     _ algorithm: DigestAlgorithm, _ password: Bytes, _ salt: Bytes, _ rounds: Int
   ) -> [UInt8] {
-    func sequence(_ text: Bytes, times: Int) -> Bytes {
+    func digestOfRepeated(_ text: Bytes, times: Int) -> Bytes {
       cycled(digest(Array(repeating: text, count: times), algorithm), count: text.count)
     }
     let alternate = digest([password, salt, password], algorithm)
     let bits = lengthBits(of: password).map { $0 ? alternate : password }
     let start = digest(
       [password, salt, cycled(alternate, count: password.count)] + bits, algorithm)
-    let result = stretch(
-      start, algorithm, sequence(password, times: password.count),
-      sequence(salt, times: 16 + Int(start[0])), rounds: rounds)
+    let result = applyHashRounds(
+      start, algorithm, digestOfRepeated(password, times: password.count),
+      digestOfRepeated(salt, times: 16 + Int(start[0])), rounds: rounds)
     // Each group has one byte of each third of the digest, and their order rotates.
     let third = result.count / 3
     let groups = (0..<third).map { group -> [Int] in
@@ -61,7 +61,7 @@ public enum UnixCrypt {
     return encode(result, groups: groups + [(3 * third..<result.count).reversed()])
   }
 
-  private static func stretch(
+  private static func applyHashRounds(
     _ start: Bytes, _ algorithm: DigestAlgorithm, _ password: Bytes, _ salt: Bytes, rounds: Int
   ) -> Bytes {
     (0..<rounds).reduce(start) { previous, round in

@@ -2,7 +2,7 @@ public import Base
 internal import JSON
 
 /// Another party's public key for verifying tokens, parsed from a JWK (RFC 7517).
-public struct WebKey: Sendable {
+public struct JSONWebKey: Sendable {
   /// The supported algorithms of RFC 7518 section 3.1. All are asymmetric.
   public static let algorithms = ["RS", "PS", "ES"].flatMap {
     ["\($0)256", "\($0)384", "\($0)512"]
@@ -27,46 +27,46 @@ public struct WebKey: Sendable {
 
   /// Returns the claims of a token signed by one of these JWKs, or nil. The claims are not
   /// validated, and unusable JWKs are skipped.
-  public static func claims(of token: String, signedByOneOf keys: [Bytes]) -> Bytes? {
-    guard let parts = SignedToken(token) else { return nil }
-    return keys.contains { WebKey($0)?.hasSigned(parts) == true } ? parts.claims : nil
+  public static func verifiedClaims(of token: String, signedByOneOf keys: [Bytes]) -> Bytes? {
+    guard let parts = UnverifiedToken(token) else { return nil }
+    return keys.contains { JSONWebKey($0)?.hasSigned(parts) == true } ? parts.claims : nil
   }
 
-  private static func json(_ text: Bytes) -> JSONValue? {
+  private static func parseJSON(_ text: Bytes) -> JSONValue? {
     try? JSONValue(parsing: text)
   }
 
   private init?(_ text: Bytes) {
-    guard let jwk = Self.json(text), jwk["use"]?.string ?? "sig" == "sig" else { return nil }
-    func bytes(_ name: String) -> [UInt8] {
+    guard let jwk = Self.parseJSON(text), jwk["use"]?.string ?? "sig" == "sig" else { return nil }
+    func base64URLMember(_ name: String) -> [UInt8] {
       jwk[name]?.string.flatMap(Base64.decodeURL)?.array ?? []
     }
     let (kind, bits, usable): ([UInt8], [UInt8], [String])
     if jwk["kty"] == "RSA" {
-      let modulus = Array(bytes("n").drop { $0 == 0 })
-      guard Self.modulusBytes.contains(modulus.count), (1...8).contains(bytes("e").count) else {
+      let modulus = Array(base64URLMember("n").drop { $0 == 0 })
+      guard Self.modulusBytes.contains(modulus.count), (1...8).contains(base64URLMember("e").count) else {
         return nil
       }
-      kind = DER.identifier(Self.rsaIdentifier) + DER.null
-      bits = DER.sequence(DER.integer(modulus) + DER.integer(bytes("e")))
+      kind = DER.objectIdentifier(Self.rsaIdentifier) + DER.null
+      bits = DER.sequence(DER.integer(modulus) + DER.integer(base64URLMember("e")))
       usable = Self.algorithms.filter { !$0.hasPrefix("ES") }
     } else {
       guard jwk["kty"] == "EC", let curve = Self.curves[jwk["crv"]?.string ?? ""],
-        bytes("x").count == curve.count, bytes("y").count == curve.count
+        base64URLMember("x").count == curve.count, base64URLMember("y").count == curve.count
       else { return nil }
-      kind = DER.identifier(Self.curveIdentifier) + DER.identifier(curve.identifier)
-      bits = [4] + bytes("x") + bytes("y")
+      kind = DER.objectIdentifier(Self.curveIdentifier) + DER.objectIdentifier(curve.identifier)
+      bits = [4] + base64URLMember("x") + base64URLMember("y")
       usable = [curve.algorithm]
     }
     algorithms = usable.filter { $0 == jwk["alg"]?.string ?? $0 }
     do throws(CryptoError) {
-      key = try PublicKey(der: Bytes(DER.sequence(DER.sequence(kind) + DER.bits(bits))))
+      key = try PublicKey(der: Bytes(DER.sequence(DER.sequence(kind) + DER.bitString(bits))))
     } catch {
       return nil
     }
   }
 
-  private func hasSigned(_ token: SignedToken) -> Bool {
+  private func hasSigned(_ token: UnverifiedToken) -> Bool {
     algorithms.contains(token.algorithm.name)
       && token.algorithm.isValid(token.signature, of: token.signed, by: key)
   }
@@ -77,8 +77,8 @@ enum DER {
   static let null: [UInt8] = [0x05, 0]
 
   static func sequence(_ content: [UInt8]) -> [UInt8] { element(0x30, content) }
-  static func identifier(_ content: [UInt8]) -> [UInt8] { element(0x06, content) }
-  static func bits(_ content: [UInt8]) -> [UInt8] { element(0x03, [0] + content) }
+  static func objectIdentifier(_ content: [UInt8]) -> [UInt8] { element(0x06, content) }
+  static func bitString(_ content: [UInt8]) -> [UInt8] { element(0x03, [0] + content) }
 
   /// Encodes a non-negative big-endian number.
   static func integer(_ number: [UInt8]) -> [UInt8] {

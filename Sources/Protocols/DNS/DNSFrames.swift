@@ -1,7 +1,7 @@
 public import Base
 
 /// Splits a TCP stream into length-prefixed DNS messages (RFC 1035 §4.2.2).
-public struct DNSFrames: Sendable {
+public struct DNSStreamFramer: Sendable {
   private var unread: ArraySlice<UInt8> = []
 
   public init() {}
@@ -16,7 +16,7 @@ public struct DNSFrames: Sendable {
   }
 
   /// Removes and returns the next message, or nil if it is incomplete.
-  public mutating func next() -> Bytes? {
+  public mutating func nextMessage() -> Bytes? {
     let length = unread.prefix(2).reduce(0) { $0 << 8 | Int($1) }
     guard unread.count >= 2 + length else { return nil }
     defer { unread.removeFirst(2 + length) }

@@ -29,14 +29,14 @@ extension DNSMessage {
     guard let header = DNSMessage(headerOf: bytes) else { throw .endsEarly }
     self = header
     var reader = MessageReader(bytes: bytes, offset: 4)
-    let (questions, records) = (try reader.number(), try reader.number())
-    let (authorities, additionals) = (try reader.number(), try reader.number())
+    let (questions, records) = (try reader.readUInt16(), try reader.readUInt16())
+    let (authorities, additionals) = (try reader.readUInt16(), try reader.readUInt16())
     guard questions <= 1 else { throw .severalQuestions }
-    if questions == 1 { question = try reader.question() }
-    for _ in 0..<records { answer.records.append(try reader.record()) }
-    for _ in 0..<authorities { answer.authorities.append(try reader.record()) }
+    if questions == 1 { question = try reader.readQuestion() }
+    for _ in 0..<records { answer.records.append(try reader.readRecord()) }
+    for _ in 0..<authorities { answer.authorities.append(try reader.readRecord()) }
     for _ in 0..<additionals {
-      let record = try reader.record()
+      let record = try reader.readRecord()
       if record.type == .opt { try decodeEDNS(record) } else { answer.additionals.append(record) }
     }
   }
@@ -59,21 +59,21 @@ private struct MessageReader {
   /// A name has at most this many labels, and needs no more than one pointer for each.
   private static let pointersMax = 127
 
-  mutating func number() throws(DNSError) -> UInt16 { try UInt16(octet()) << 8 | UInt16(octet()) }
+  mutating func readUInt16() throws(DNSError) -> UInt16 { try UInt16(readByte()) << 8 | UInt16(readByte()) }
 
-  mutating func question() throws(DNSError) -> Question {
-    var question = Question(try name(), RecordType(try number()))
-    question.recordClass = try number()
+  mutating func readQuestion() throws(DNSError) -> Question {
+    var question = Question(try readName(), RecordType(try readUInt16()))
+    question.recordClass = try readUInt16()
     return question
   }
 
-  mutating func record() throws(DNSError) -> ResourceRecord {
-    let owner = try question()
-    let ttlSeconds = try UInt32(number()) << 16 | UInt32(number())
-    let length = Int(try number())
+  mutating func readRecord() throws(DNSError) -> ResourceRecord {
+    let owner = try readQuestion()
+    let ttlSeconds = try UInt32(readUInt16()) << 16 | UInt32(readUInt16())
+    let length = Int(try readUInt16())
     let (end, layout) = (offset + length, owner.type.nameLayout)
     var data = RecordData(type: owner.type, head: try readBytes(layout.headOctets))
-    for _ in 0..<layout.nameCount { data.names.append(try name()) }
+    for _ in 0..<layout.nameCount { data.names.append(try readName()) }
     data.tail = try readBytes(end - offset)
     var record = ResourceRecord(owner.name, ttlSeconds: ttlSeconds, data)
     record.recordClass = owner.recordClass
@@ -81,24 +81,24 @@ private struct MessageReader {
   }
 
   /// Reads a name that may be compressed (RFC 1035 §4.1.4).
-  private mutating func name() throws(DNSError) -> DomainName {
+  private mutating func readName() throws(DNSError) -> DomainName {
     var octets: [UInt8] = []
     octets.reserveCapacity(64)
     var offsetAfterFirstPointer: Int?
     var pointerCount = 0
     while true {
       let start = offset
-      let first = Int(try octet())
+      let first = Int(try readByte())
       switch first {
       case 0:
         offset = offsetAfterFirstPointer ?? offset
         return DomainName(octets: octets)
       case 1...DomainName.labelOctetsMax:
         octets.append(UInt8(first))
-        for _ in 0..<first { octets.append(try octet()) }
+        for _ in 0..<first { octets.append(try readByte()) }
         guard octets.count <= DomainName.octetsMax else { throw .nameTooLong(offset: start) }
       case 0xC0...:
-        let target = (first & 0x3F) << 8 | Int(try octet())
+        let target = (first & 0x3F) << 8 | Int(try readByte())
         pointerCount += 1
         guard target < start, pointerCount <= Self.pointersMax else {
           throw .badPointer(offset: start)
@@ -110,7 +110,7 @@ private struct MessageReader {
     }
   }
 
-  private mutating func octet() throws(DNSError) -> UInt8 {
+  private mutating func readByte() throws(DNSError) -> UInt8 {
     guard offset < bytes.count else { throw .endsEarly }
     offset += 1
     return bytes[offset - 1]

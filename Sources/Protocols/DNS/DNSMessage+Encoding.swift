@@ -29,7 +29,7 @@ extension DNSMessage {
     }
     let bits = flags.rawValue | UInt16(opcode) << 11 | answer.code.number & 15
     let header = [id, bits, question == nil ? 0 : 1, records, authorities, additionals]
-    for (index, number) in header.enumerated() { writer.patch(number, at: 2 * index) }
+    for (index, number) in header.enumerated() { writer.overwrite(number, at: 2 * index) }
     return Bytes(writer.octets)
   }
 }
@@ -76,7 +76,7 @@ private struct MessageWriter {
     octets += record.data.head.array
     for name in record.data.names { write(name, compressed: record.type.allowsCompression) }
     octets += record.data.tail.array
-    patch(UInt16(clamping: octets.count - start), at: start - 2)
+    overwrite(UInt16(clamping: octets.count - start), at: start - 2)
   }
 
   mutating func write(_ name: DomainName, _ type: RecordType, _ recordClass: UInt16) {
@@ -103,7 +103,7 @@ private struct MessageWriter {
     octets.append(UInt8(number & 255))
   }
 
-  mutating func patch(_ number: UInt16, at offset: Int) {
+  mutating func overwrite(_ number: UInt16, at offset: Int) {
     octets[offset] = UInt8(number >> 8)
     octets[offset + 1] = UInt8(number & 255)
   }

@@ -9,11 +9,11 @@ extension DomainName {
   /// The address range of a reverse name: 192.0.2.0/24 for `2.0.192.in-addr.arpa`, and 2001::/16
   /// for `1.0.0.2.ip6.arpa`. The name of a single address gives a range with only that address.
   public var reversedRange: IPRange? {
-    reversedRange(of: .v4, in: .reverseIPv4, labelBits: 8, radix: 10)
-      ?? reversedRange(of: .v6, in: .reverseIPv6, labelBits: 4, radix: 16)
+    reverseLookupRange(of: .v4, in: .reverseIPv4, labelBits: 8, radix: 10)
+      ?? reverseLookupRange(of: .v6, in: .reverseIPv6, labelBits: 4, radix: 16)
   }
 
-  private func reversedRange(of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int)
+  private func reverseLookupRange(of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int)
     -> IPRange?
   {
     guard let labels = relativeName(in: domain)?.labels else { return nil }

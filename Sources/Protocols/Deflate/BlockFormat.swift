@@ -1,6 +1,6 @@
 /// The constants and the alphabets of compressed blocks (RFC 1951 §3.2).
 enum BlockFormat {
-  enum Kind: Int {
+  enum BlockType: Int {
     case stored, fixedCodes, dynamicCodes
   }
 
@@ -26,21 +26,21 @@ enum BlockFormat {
   // The tables of §3.2.5 are regular: each number of extra bits is used by four length symbols or
   // two distance symbols.
 
-  static func lengths(ofSymbol symbol: Int) -> SymbolRange {
+  static func lengthRange(ofSymbol symbol: Int) -> SymbolRange {
     if symbol == literalSymbolCount - 1 { return SymbolRange(base: matchBytesMax, extraBits: 0) }
     return symbolRange(symbol - firstLengthSymbol, groupBits: 2, minimum: 3)
   }
 
   static func symbol(ofLength length: Int) -> Int {
     if length == matchBytesMax { return literalSymbolCount - 1 }
-    return firstLengthSymbol + index(length - 3, groupBits: 2)
+    return firstLengthSymbol + symbolIndex(length - 3, groupBits: 2)
   }
 
-  static func distances(ofSymbol symbol: Int) -> SymbolRange {
+  static func distanceRange(ofSymbol symbol: Int) -> SymbolRange {
     symbolRange(symbol, groupBits: 1, minimum: 1)
   }
 
-  static func symbol(ofDistance distance: Int) -> Int { index(distance - 1, groupBits: 1) }
+  static func symbol(ofDistance distance: Int) -> Int { symbolIndex(distance - 1, groupBits: 1) }
 
   private static func symbolRange(_ index: Int, groupBits: Int, minimum: Int) -> SymbolRange {
     let extraBits = max(0, index >> groupBits - 1)
@@ -48,7 +48,7 @@ enum BlockFormat {
       base: minimum + (index - extraBits << groupBits) << extraBits, extraBits: extraBits)
   }
 
-  private static func index(_ value: Int, groupBits: Int) -> Int {
+  private static func symbolIndex(_ value: Int, groupBits: Int) -> Int {
     let extraBits = max(0, Int.bitWidth - value.leadingZeroBitCount - groupBits - 1)
     return extraBits << groupBits + value >> extraBits
   }

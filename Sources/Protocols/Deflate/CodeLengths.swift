@@ -20,18 +20,18 @@ struct CodeLengths {
   }
 
   static func read(from input: inout DeflateBitReader) throws(InflateError) -> CodeLengths {
-    let literalCount = try BlockFormat.firstLengthSymbol + input.read(5)
-    let count = try literalCount + 1 + input.read(5)
+    let literalCount = try BlockFormat.firstLengthSymbol + input.readBits(5)
+    let count = try literalCount + 1 + input.readBits(5)
     var headerCodeLengths = [Int](repeating: 0, count: order.count)
-    for symbol in order.prefix(try 4 + input.read(4)) {
-      headerCodeLengths[symbol] = try input.read(3)
+    for symbol in order.prefix(try 4 + input.readBits(4)) {
+      headerCodeLengths[symbol] = try input.readBits(3)
     }
     let code = try PrefixDecoder(checking: headerCodeLengths)
     var lengths: [Int] = []
     while lengths.count < count {
-      let symbol = try code.read(from: &input)
+      let symbol = try code.readSymbol(from: &input)
       let span = repeatRange(symbol)
-      let run = try span.base + input.read(span.extraBits)
+      let run = try span.base + input.readBits(span.extraBits)
       let length: Int? = symbol == repeatLast ? lengths.last : (symbol < repeatLast ? symbol : 0)
       guard let length, lengths.count + run <= count else { throw .badCode }
       lengths += repeatElement(length, count: run)

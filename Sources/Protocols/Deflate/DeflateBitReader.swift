@@ -21,7 +21,7 @@ struct DeflateBitReader: Sendable {
     bitOffset = committedBitOffset
   }
 
-  mutating func commit() { committedBitOffset = bitOffset }
+  mutating func commitPosition() { committedBitOffset = bitOffset }
 
   /// At least the next 16 bits, with zeros beyond the input's end.
   var lookahead: Int {
@@ -39,7 +39,7 @@ struct DeflateBitReader: Sendable {
   }
 
   /// Reads a number of 0 to 16 bits.
-  mutating func read(_ count: Int) throws(InflateError) -> Int {
+  mutating func readBits(_ count: Int) throws(InflateError) -> Int {
     let value = lookahead & (1 &<< count - 1)
     try skip(count)
     return value

@@ -28,8 +28,8 @@ struct DeflateBlock {
         let distanceSymbol = BlockFormat.symbol(ofDistance: Int(distance))
         literalCounts[lengthSymbol] += 1
         distanceCounts[distanceSymbol] += 1
-        extraBits += BlockFormat.lengths(ofSymbol: lengthSymbol).extraBits
-        extraBits += BlockFormat.distances(ofSymbol: distanceSymbol).extraBits
+        extraBits += BlockFormat.lengthRange(ofSymbol: lengthSymbol).extraBits
+        extraBits += BlockFormat.distanceRange(ofSymbol: distanceSymbol).extraBits
       }
     }
   }
@@ -43,8 +43,8 @@ struct DeflateBlock {
       literals: dynamicCodes.literals.lengths, distances: dynamicCodes.distances.lengths)
     var header = DeflateBitWriter()
     lengths.write(to: &header)
-    let dynamicBits = 8 * header.bytes.count + bits(with: dynamicCodes)
-    let fixedBits = bits(with: Self.fixedCodes)
+    let dynamicBits = 8 * header.bytes.count + encodedBitCount(with: dynamicCodes)
+    let fixedBits = encodedBitCount(with: Self.fixedCodes)
     if 8 * (bytes.count + 4) < min(dynamicBits, fixedBits) {
       Self.writeStored(bytes, isLast: false, to: &output)
     } else if fixedBits <= dynamicBits {
@@ -68,14 +68,14 @@ struct DeflateBlock {
   }
 
   private static func writeHeader(
-    _ kind: BlockFormat.Kind, isLast: Bool, to output: inout DeflateBitWriter
+    _ kind: BlockFormat.BlockType, isLast: Bool, to output: inout DeflateBitWriter
   ) {
     output.write(isLast ? 1 : 0, bits: 1)
     output.write(kind.rawValue, bits: 2)
   }
 
-  private func bits(with codes: Codes) -> Int {
-    codes.literals.bits(for: literalCounts) + codes.distances.bits(for: distanceCounts) + extraBits
+  private func encodedBitCount(with codes: Codes) -> Int {
+    codes.literals.encodedBitCount(for: literalCounts) + codes.distances.encodedBitCount(for: distanceCounts) + extraBits
   }
 
   private func writeTokens(with codes: Codes, to output: inout DeflateBitWriter) {
@@ -84,11 +84,11 @@ struct DeflateBlock {
       case .literal(let byte): codes.literals.write(Int(byte), to: &output)
       case .match(let length, let distance):
         let lengthSymbol = BlockFormat.symbol(ofLength: Int(length))
-        let lengths = BlockFormat.lengths(ofSymbol: lengthSymbol)
+        let lengths = BlockFormat.lengthRange(ofSymbol: lengthSymbol)
         codes.literals.write(lengthSymbol, to: &output)
         output.write(Int(length) - lengths.base, bits: lengths.extraBits)
         let distanceSymbol = BlockFormat.symbol(ofDistance: Int(distance))
-        let distances = BlockFormat.distances(ofSymbol: distanceSymbol)
+        let distances = BlockFormat.distanceRange(ofSymbol: distanceSymbol)
         codes.distances.write(distanceSymbol, to: &output)
         output.write(Int(distance) - distances.base, bits: distances.extraBits)
       }

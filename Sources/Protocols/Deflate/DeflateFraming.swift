@@ -47,7 +47,7 @@ public enum DeflateFraming: Hashable, Sendable {
     switch self {
     case .raw: return []
     case .zlib:
-      let (method, flags) = (try input.read(8), try input.read(8))
+      let (method, flags) = (try input.readBits(8), try input.readBits(8))
       guard method & 15 == Self.deflateMethod, method >> 4 <= 7, (method << 8 | flags) % 31 == 0
       else { throw .badHeader }
       guard flags & Self.zlibHasDictionary != 0 else { return [] }
@@ -60,15 +60,15 @@ public enum DeflateFraming: Hashable, Sendable {
   }
 
   private static func skipGzipHeader(_ input: inout DeflateBitReader) throws(InflateError) {
-    guard try input.read(16) == gzipMagic, try input.read(8) == deflateMethod else {
+    guard try input.readBits(16) == gzipMagic, try input.readBits(8) == deflateMethod else {
       throw .badHeader
     }
-    let flags = try input.read(8)
+    let flags = try input.readBits(8)
     guard flags & GzipFlag.reserved == 0 else { throw .badHeader }
     _ = try input.readBytes(6)
-    if flags & GzipFlag.extra != 0 { _ = try input.readBytes(input.read(16)) }
+    if flags & GzipFlag.extra != 0 { _ = try input.readBytes(input.readBits(16)) }
     for text in [GzipFlag.name, GzipFlag.comment] where flags & text != 0 {
-      while try input.read(8) != 0 {}
+      while try input.readBits(8) != 0 {}
     }
     if flags & GzipFlag.headerChecksum != 0 { _ = try input.readBytes(2) }
   }

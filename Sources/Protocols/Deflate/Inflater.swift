@@ -62,7 +62,7 @@ public struct Inflater: Sendable {
     do throws(InflateError) {
       while !isAtEnd || input.remainingBytes > 0 {
         try step(into: &output, outputLimit: bytesMax - output.count)
-        input.commit()
+        input.commitPosition()
       }
     } catch .truncated where input.uncommittedBytes <= Self.bufferedBytesMax {
       // Wait for more input.
@@ -117,12 +117,12 @@ public struct Inflater: Sendable {
   }
 
   private mutating func readBlockHead() throws(InflateError) -> State {
-    isLastBlock = try input.read(1) == 1
-    switch BlockFormat.Kind(rawValue: try input.read(2)) {
+    isLastBlock = try input.readBits(1) == 1
+    switch BlockFormat.BlockType(rawValue: try input.readBits(2)) {
     case .stored:
       input.skipToByte()
-      let count = try input.read(16)
-      guard try input.read(16) == count ^ 0xFFFF else { throw .badBlock }
+      let count = try input.readBits(16)
+      guard try input.readBits(16) == count ^ 0xFFFF else { throw .badBlock }
       return .stored(remaining: count)
     case .fixedCodes: return Self.fixedCodes
     case .dynamicCodes:
@@ -139,8 +139,8 @@ public struct Inflater: Sendable {
   ) throws(InflateError) {
     let start = window.count
     while true {
-      input.commit()
-      let symbol = try literals.read(from: &input)
+      input.commitPosition()
+      let symbol = try literals.readSymbol(from: &input)
       if symbol == BlockFormat.endOfBlock { return }
       if symbol < BlockFormat.endOfBlock {
         guard window.count - start < outputLimit else { throw .outputTooLarge }
@@ -148,10 +148,10 @@ public struct Inflater: Sendable {
         continue
       }
       guard symbol < BlockFormat.literalSymbolCount else { throw .badCode }
-      let length = try read(BlockFormat.lengths(ofSymbol: symbol))
-      let distanceSymbol = try distances.read(from: &input)
+      let length = try readValue(BlockFormat.lengthRange(ofSymbol: symbol))
+      let distanceSymbol = try distances.readSymbol(from: &input)
       guard distanceSymbol < BlockFormat.distanceSymbolCount else { throw .badCode }
-      let distance = try read(BlockFormat.distances(ofSymbol: distanceSymbol))
+      let distance = try readValue(BlockFormat.distanceRange(ofSymbol: distanceSymbol))
       guard distance <= window.count else { throw .distanceTooFar }
       guard window.count - start + length <= outputLimit else { throw .outputTooLarge }
       // Copy byte by byte, because a match may overlap its own output.
@@ -159,7 +159,7 @@ public struct Inflater: Sendable {
     }
   }
 
-  private mutating func read(_ span: BlockFormat.SymbolRange) throws(InflateError) -> Int {
-    try span.base + input.read(span.extraBits)
+  private mutating func readValue(_ span: BlockFormat.SymbolRange) throws(InflateError) -> Int {
+    try span.base + input.readBits(span.extraBits)
   }
 }

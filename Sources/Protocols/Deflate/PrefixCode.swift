@@ -28,18 +28,18 @@ struct PrefixCode: Sendable {
     var weights = counts
     // A complete code has at least two symbols, and some decoders reject incomplete codes.
     for symbol in 0..<2 where weights.count(where: { $0 > 0 }) < 2 { weights[symbol] += 1 }
-    var lengths = Self.depths(weights)
+    var lengths = Self.huffmanCodeLengths(weights)
     while lengths.contains(where: { $0 > bitsMax }) {
       // More uniform weights give a flatter tree.
       weights = weights.map { ($0 + 1) / 2 }
-      lengths = Self.depths(weights)
+      lengths = Self.huffmanCodeLengths(weights)
     }
     self.init(lengths: lengths)
   }
 
   /// Returns each symbol's depth in the Huffman tree. Uses two queues: the sorted leaves, and the
   /// inner nodes in order of creation.
-  private static func depths(_ weights: [Int]) -> [Int] {
+  private static func huffmanCodeLengths(_ weights: [Int]) -> [Int] {
     let leaves = weights.indices.filter { weights[$0] > 0 }.sorted { weights[$0] < weights[$1] }
     var nodes = leaves.map { weights[$0] }
     var parents = [Int](repeating: 0, count: 2 * leaves.count - 1)
@@ -63,7 +63,7 @@ struct PrefixCode: Sendable {
   }
 
   /// Returns the encoded size in bits for the given symbol frequencies.
-  func bits(for counts: [Int]) -> Int { zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 } }
+  func encodedBitCount(for counts: [Int]) -> Int { zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 } }
 
   func write(_ symbol: Int, to output: inout DeflateBitWriter) {
     output.write(codeWords[symbol], bits: lengths[symbol])

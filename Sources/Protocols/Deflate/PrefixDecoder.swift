@@ -26,7 +26,7 @@ struct PrefixDecoder: Sendable {
     self.init(PrefixCode(lengths: lengths))
   }
 
-  func read(from input: inout DeflateBitReader) throws(InflateError) -> Int {
+  func readSymbol(from input: inout DeflateBitReader) throws(InflateError) -> Int {
     let entry = table[input.lookahead & (1 << Self.tableBits - 1)]
     if entry.length > 0 {
       try input.skip(Int(entry.length))
@@ -34,7 +34,7 @@ struct PrefixDecoder: Sendable {
     }
     var rank = 0
     for candidates in symbols.dropFirst() {
-      rank = try rank << 1 | input.read(1)
+      rank = try rank << 1 | input.readBits(1)
       if rank < candidates.count { return candidates[rank] }
       rank -= candidates.count
     }

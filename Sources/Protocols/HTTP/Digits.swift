@@ -1,7 +1,7 @@
 import Base
 
 /// Parses decimal digits. Returns nil for a sign, a space or an overflow.
-func decimal(_ text: Bytes) -> UInt64? {
+func parseDecimal(_ text: Bytes) -> UInt64? {
   guard !text.isEmpty else { return nil }
   var value: UInt64 = 0
   for offset in 0..<text.count {

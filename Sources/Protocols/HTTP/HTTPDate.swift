@@ -8,9 +8,9 @@ extension WallTime {
     // The first of January 1970 was a Thursday.
     let days = (milliseconds - (milliseconds % 86_400_000 + 86_400_000) % 86_400_000) / 86_400_000
     let weekday = Self.weekdays[Int((days % 7 + 7) % 7)]
-    func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : String(number) }
-    let date = "\(padded(civil.day)) \(Self.months[civil.month - 1]) \(civil.year)"
-    let time = "\(padded(civil.hour)):\(padded(civil.minute)):\(padded(civil.second))"
+    func twoDigits(_ number: Int) -> String { number < 10 ? "0\(number)" : String(number) }
+    let date = "\(twoDigits(civil.day)) \(Self.months[civil.month - 1]) \(civil.year)"
+    let time = "\(twoDigits(civil.hour)):\(twoDigits(civil.minute)):\(twoDigits(civil.second))"
     return Bytes("\(weekday), \(date) \(time) GMT")
   }
 

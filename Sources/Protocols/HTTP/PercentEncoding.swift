@@ -18,7 +18,7 @@ public enum PercentEncoding {
   /// Returns nil if the bytes are not valid percent-encoded UTF-8.
   public static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
     var position = bytes.startIndex
-    while position < bytes.endIndex, isPlain(bytes[position], plusIsSpace) { position += 1 }
+    while position < bytes.endIndex, needsNoDecoding(bytes[position], plusIsSpace) { position += 1 }
     if position == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
     var decoded: [UInt8] = []
     decoded.reserveCapacity(bytes.count)
@@ -43,7 +43,7 @@ public enum PercentEncoding {
   }
 
   /// Whether the byte needs no decoding.
-  private static func isPlain(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
+  private static func needsNoDecoding(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
     byte != UInt8(ascii: "%") && byte < 0x80 && !(plusIsSpace && byte == UInt8(ascii: "+"))
   }
 }

@@ -2,7 +2,7 @@ import Base
 
 extension URL {
   /// Resolves the `Location` field of a response from this URL (RFC 3986 §5.2).
-  public func following(_ location: String) throws(URLError) -> URL {
+  public func resolvingLocation(_ location: String) throws(URLError) -> URL {
     if location.hasPrefix(bytes: "//") { return try URL("\(scheme):\(location)") }
     if location.hasPrefix(bytes: "/") { return try URL("\(scheme)://\(authority)\(location)") }
     if location.prefix(while: { !"/?#".contains($0) }).contains(":") { return try URL(location) }

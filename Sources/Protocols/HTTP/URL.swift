@@ -98,7 +98,7 @@ public struct URL: Hashable, Sendable {
       throw .badHost
     }
     guard let port, !port.isEmpty else { return (host.lowercased(), nil) }
-    guard let number = decimal(Bytes(String(port))), let value = UInt16(exactly: number) else {
+    guard let number = parseDecimal(Bytes(String(port))), let value = UInt16(exactly: number) else {
       throw .badPort
     }
     return (host.lowercased(), value)

@@ -4,19 +4,19 @@ import Base
 ///
 /// Most of an API object is never read. Unread parts are compared and written as bytes, and a
 /// process stores each distinct part only once; see `SharedSubtrees`.
-final class EncodedObject: Sendable {
+final class LazyJSONObject: Sendable {
   let text: Bytes
   /// Whether the compact style writes the object exactly as `text`.
   let isCompact: Bool
   /// See `JSONObject.hasPassed`.
   let passedChecks = RecentNumbers()
   /// See `JSONObject.strings`.
-  let strings = Memo<[String: String]>()
-  private let parsed = Memo<JSONObject>()
+  let strings = LazyValue<[String: String]>()
+  private let parsed = LazyValue<JSONObject>()
 
   /// Returns nil unless the text is valid and compact, which can be checked without parsing it.
   init?(compact text: Bytes) {
-    guard JSONOutline.isCompactObject(text) else { return nil }
+    guard JSONMemberOffsets.isCompactObject(text) else { return nil }
     (self.text, isCompact) = (text, true)
   }
 
@@ -43,7 +43,7 @@ extension JSONObject {
     guard encoded == nil else { return self }
     var buffer = ByteBuffer()
     JSONValue.object(self).write(into: &buffer)
-    return EncodedObject(compact: buffer.take()).map(JSONObject.init) ?? self
+    return LazyJSONObject(compact: buffer.take()).map(JSONObject.init) ?? self
   }
 
   /// The members whose values are strings.
@@ -75,22 +75,22 @@ extension JSONObject {
 extension JSONValue {
   /// Returns true only if the parser certainly accepts the value's text within `depthMax` levels.
   /// It is much faster than parsing, and may return false for an unusual value that is valid.
-  public func isPlainlyReadable(depthMax: Int) -> Bool {
+  public func isKnownToParse(depthMax: Int) -> Bool {
     switch self {
     case .null, .bool, .string: return true
     case .number(let number): return number.int64 != nil
     case .array(let elements):
-      return depthMax > 0 && elements.allSatisfy { $0.isPlainlyReadable(depthMax: depthMax - 1) }
+      return depthMax > 0 && elements.allSatisfy { $0.isKnownToParse(depthMax: depthMax - 1) }
     case .object(let object):
-      if object.compactText != nil { return depthMax >= JSONOutline.depthMax }
+      if object.compactText != nil { return depthMax >= JSONMemberOffsets.depthMax }
       let members = object.members
-      guard depthMax > 0, members.count <= JSONOutline.membersMax else { return false }
+      guard depthMax > 0, members.count <= JSONMemberOffsets.membersMax else { return false }
       for index in members.indices {
         // `JSONObject(distinct:)` does not check for duplicates.
-        for other in 0..<index where members[other].name.hasBytes(of: members[index].name) {
+        for other in 0..<index where members[other].name.hasSameBytes(of: members[index].name) {
           return false
         }
-        guard members[index].value.isPlainlyReadable(depthMax: depthMax - 1) else { return false }
+        guard members[index].value.isKnownToParse(depthMax: depthMax - 1) else { return false }
       }
       return true
     }

@@ -9,7 +9,7 @@ enum GoNumber {
     let decimal = Decimal(number.magnitude.description)
     let magnitude =
       number != 0 && (number.magnitude < 1e-6 || number.magnitude >= 1e21)
-      ? decimal.scientific(exponentDigitsMin: 1) : decimal.plain
+      ? decimal.scientificNotation(exponentDigitsMin: 1) : decimal.plain
     return (number.sign == .minus ? "-" : "") + magnitude
   }
 
@@ -20,7 +20,7 @@ enum GoNumber {
     let decimal = Decimal(narrow.magnitude.description)
     let magnitude =
       (-3...6).contains(decimal.pointPosition)
-      ? decimal.plain : decimal.scientific(exponentDigitsMin: 2)
+      ? decimal.plain : decimal.scientificNotation(exponentDigitsMin: 2)
     return (narrow.sign == .minus ? "-" : "") + magnitude
   }
 
@@ -53,7 +53,7 @@ enum GoNumber {
       return digits.prefix(pointPosition) + "." + digits.dropFirst(pointPosition)
     }
 
-    func scientific(exponentDigitsMin: Int) -> String {
+    func scientificNotation(exponentDigitsMin: Int) -> String {
       let exponent = pointPosition - 1
       let power = String(exponent.magnitude)
       let padding = String(repeating: "0", count: max(0, exponentDigitsMin - power.count))

@@ -14,7 +14,7 @@ struct InternedStrings: Sendable {
   private var texts: [String] = []
 
   /// Returns the interned string, or nil for invalid UTF-8. The length must be within `bytes`.
-  mutating func text(of bytes: ArraySlice<UInt8>) -> String? {
+  mutating func intern(of bytes: ArraySlice<UInt8>) -> String? {
     if texts.isEmpty { texts = [String](repeating: "", count: Self.countMax) }
     let slot = Self.slotIndex(of: bytes)
     if Self.isEqual(texts[slot], bytes) { return texts[slot] }

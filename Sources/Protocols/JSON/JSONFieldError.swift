@@ -28,23 +28,23 @@ extension JSONField {
   public func error(_ reason: String) -> Failure { Failure(path: path, reason: reason) }
 
   /// Throws unless the value is null, or a mapping whose members are all known or ignored.
-  public func allow(_ known: [String], ignoring ignored: [String] = []) throws(Failure) {
+  public func rejectUnknownMembers(_ known: [String], ignoring ignored: [String] = []) throws(Failure) {
     for name in try keys() where !known.contains(name) && !ignored.contains(name) {
-      throw self[name].error("unknown field; \(Self.hint(for: name, among: known))")
+      throw self[name].error("unknown field; \(Self.spellingHint(for: name, among: known))")
     }
   }
 
   /// Reads a string that must be one of the choices.
-  public func choice(of choices: [String]) throws(Failure) -> String {
+  public func readChoice(of choices: [String]) throws(Failure) -> String {
     let given = try ifPresent?.string() ?? ""
     if choices.contains(given) { return given }
-    guard isPresent else { throw expected("one of " + choices.joined(separator: ", ")) }
-    throw error("\"\(given)\" is not supported; \(Self.hint(for: given, among: choices))")
+    guard isPresent else { throw expectationError("one of " + choices.joined(separator: ", ")) }
+    throw error("\"\(given)\" is not supported; \(Self.spellingHint(for: given, among: choices))")
   }
 
-  private static func hint(for word: String, among known: [String]) -> String {
+  private static func spellingHint(for word: String, among known: [String]) -> String {
     // The search is quadratic, and the word is untrusted input.
-    Spelling.nearest(to: String(word.prefix(100)), among: known).map { "did you mean \($0)?" }
+    SpellingSuggester.nearest(to: String(word.prefix(100)), among: known).map { "did you mean \($0)?" }
       ?? "expected " + known.joined(separator: ", ")
   }
 }

@@ -14,7 +14,7 @@ public struct JSONObject: Sendable {
     }
 
     public static func == (left: Member, right: Member) -> Bool {
-      left.name.hasBytes(of: right.name) && left.value == right.value
+      left.name.hasSameBytes(of: right.name) && left.value == right.value
     }
 
     public func hash(into hasher: inout Hasher) {
@@ -23,16 +23,16 @@ public struct JSONObject: Sendable {
     }
   }
 
-  private enum Detail: Sendable {
+  private enum AuxiliaryStorage: Sendable {
     /// The positions of the members by name. Names are untrusted input, so lookups must not be
     /// linear.
     case positions([Bytes: Int])
     /// The object's content. `storedMembers` is empty until the object is modified.
-    case encoded(EncodedObject)
+    case encoded(LazyJSONObject)
   }
 
   private var storedMembers: [Member]
-  private var detail: Detail?
+  private var detail: AuxiliaryStorage?
 
   /// Objects with more members than this are searched by hash.
   private static let linearSearchMax = 32
@@ -41,7 +41,7 @@ public struct JSONObject: Sendable {
     storedMembers = []
   }
 
-  init(_ encoded: EncodedObject) {
+  init(_ encoded: LazyJSONObject) {
     storedMembers = []
     detail = .encoded(encoded)
   }
@@ -56,7 +56,7 @@ public struct JSONObject: Sendable {
     if case .encoded(let encoded) = detail { encoded.object.storedMembers } else { storedMembers }
   }
 
-  var encoded: EncodedObject? {
+  var encoded: LazyJSONObject? {
     if case .encoded(let encoded) = detail { encoded } else { nil }
   }
 
@@ -76,7 +76,7 @@ public struct JSONObject: Sendable {
       return indexOfMember(of: name).map { storedMembers[$0].value }
     }
     set {
-      decode()
+      parseIfEncoded()
       switch (indexOfMember(of: name), newValue) {
       case (let position?, let value?): storedMembers[position].value = value
       case (let position?, nil): remove(at: position)
@@ -88,7 +88,7 @@ public struct JSONObject: Sendable {
 
   /// Appends the member. Returns false, and changes nothing, if its name exists already.
   public mutating func append(_ member: Member) -> Bool {
-    decode()
+    parseIfEncoded()
     guard indexOfMember(of: member.name) == nil else { return false }
     insert(member)
     return true
@@ -102,7 +102,7 @@ public struct JSONObject: Sendable {
 
   /// Removes a member in constant time. In a large object, the last member takes its position.
   mutating func removeUnordered(_ name: String) {
-    decode()
+    parseIfEncoded()
     guard detail != nil, let position = indexOfMember(of: name) else { return self[name] = nil }
     let last = storedMembers.removeLast()
     if position < storedMembers.count { storedMembers[position] = last }
@@ -112,7 +112,7 @@ public struct JSONObject: Sendable {
     }
   }
 
-  private mutating func decode() {
+  private mutating func parseIfEncoded() {
     if case .encoded(let encoded) = detail { self = encoded.object }
   }
 
@@ -122,7 +122,7 @@ public struct JSONObject: Sendable {
     if detail != nil {
       editPositions { $0[Bytes(member.name)] = position }
     } else if storedMembers.count > Self.linearSearchMax {
-      indexAll()
+      buildPositionIndex()
     }
   }
 
@@ -142,7 +142,7 @@ public struct JSONObject: Sendable {
     detail = .positions(positions)
   }
 
-  private mutating func indexAll() {
+  private mutating func buildPositionIndex() {
     detail = .positions(
       Dictionary(storedMembers.indices.map { (Bytes(storedMembers[$0].name), $0) }) { _, last in
         last
@@ -152,7 +152,7 @@ public struct JSONObject: Sendable {
   private func indexOfMember(of name: String) -> Int? {
     if case .positions(let positions) = detail { return positions[Bytes(name)] }
     let members = storedMembers.span
-    for indexOfMember in members.indices where members[indexOfMember].name.hasBytes(of: name) {
+    for indexOfMember in members.indices where members[indexOfMember].name.hasSameBytes(of: name) {
       return indexOfMember
     }
     return nil
@@ -163,7 +163,7 @@ extension JSONObject {
   /// Creates an object from members whose names are known to be unique.
   public init(distinct members: [Member]) {
     storedMembers = members
-    if members.count > Self.linearSearchMax { indexAll() }
+    if members.count > Self.linearSearchMax { buildPositionIndex() }
   }
 }
 
@@ -180,7 +180,7 @@ extension JSONObject: Hashable {
     if members.span.isIdentical(to: others.span) { return true }
     for (position, member) in members.enumerated() {
       let other = others[position]
-      let isAtSamePosition = other.name.hasBytes(of: member.name)
+      let isAtSamePosition = other.name.hasSameBytes(of: member.name)
       guard (isAtSamePosition ? other.value : right[member.name]) == member.value else {
         return false
       }

@@ -5,7 +5,7 @@ public import Base
 ///
 /// Supports only simple generated JSON: ASCII, integers and small objects. The full parser accepts
 /// every such text, so it can be parsed completely later.
-public struct JSONOutline: Sendable {
+public struct JSONMemberOffsets: Sendable {
   fileprivate struct Member: Sendable {
     let outer: Range<Int>
     let inner: Range<Int>
@@ -23,8 +23,8 @@ public struct JSONOutline: Sendable {
   /// Returns nil for unsupported or invalid text. `JSONValue(parsing:)` then parses it or reports
   /// the error.
   public init?(_ text: Bytes) {
-    var scanner = OutlineScanner(text.array, recordsMembers: true)
-    guard scanner.isPlainObject() else { return nil }
+    var scanner = MemberOffsetScanner(text.array, recordsMembers: true)
+    guard scanner.scanRootObject() else { return nil }
     self.text = text
     members = scanner.members
   }
@@ -32,8 +32,8 @@ public struct JSONOutline: Sendable {
   /// Returns whether the text has an outline and no white space. `JSONStyle.compact` then writes
   /// its value as the same bytes.
   static func isCompactObject(_ text: Bytes) -> Bool {
-    var scanner = OutlineScanner(text.array, recordsMembers: false)
-    return scanner.isPlainObject() && !scanner.hasSpace
+    var scanner = MemberOffsetScanner(text.array, recordsMembers: false)
+    return scanner.scanRootObject() && !scanner.hasSpace
   }
 
   /// Returns the text of a second-level member, or nil if it does not exist.
@@ -44,12 +44,12 @@ public struct JSONOutline: Sendable {
 
 /// Scans a text in one pass. Each method starts at a value's first byte, stops after its last byte,
 /// and returns false for unsupported text.
-private struct OutlineScanner {
+private struct MemberOffsetScanner {
   private let text: [UInt8]
   private var position = 0
   /// The member names read so far in each open object, for detecting duplicates.
   private var names: [Range<Int>] = []
-  private(set) var members: [JSONOutline.Member] = []
+  private(set) var members: [JSONMemberOffsets.Member] = []
   private let recordsMembers: Bool
   private(set) var hasSpace = false
 
@@ -60,29 +60,29 @@ private struct OutlineScanner {
     if recordsMembers { members.reserveCapacity(48) }
   }
 
-  mutating func isPlainObject() -> Bool {
+  mutating func scanRootObject() -> Bool {
     skipSpace()
-    guard position < text.count, text[position] == UInt8(ascii: "{"), object(depth: 1) else {
+    guard position < text.count, text[position] == UInt8(ascii: "{"), scanObject(depth: 1) else {
       return false
     }
     skipSpace()
     return position == text.count
   }
 
-  private mutating func value(depth: Int) -> Bool {
+  private mutating func scanValue(depth: Int) -> Bool {
     guard position < text.count else { return false }
     switch text[position] {
-    case UInt8(ascii: "\""): return string()
-    case UInt8(ascii: "{"): return depth < JSONOutline.depthMax && object(depth: depth + 1)
-    case UInt8(ascii: "["): return depth < JSONOutline.depthMax && array(depth: depth + 1)
-    case UInt8(ascii: "t"): return word("true")
-    case UInt8(ascii: "f"): return word("false")
-    case UInt8(ascii: "n"): return word("null")
-    default: return number()
+    case UInt8(ascii: "\""): return scanString()
+    case UInt8(ascii: "{"): return depth < JSONMemberOffsets.depthMax && scanObject(depth: depth + 1)
+    case UInt8(ascii: "["): return depth < JSONMemberOffsets.depthMax && scanArray(depth: depth + 1)
+    case UInt8(ascii: "t"): return scanKeyword("true")
+    case UInt8(ascii: "f"): return scanKeyword("false")
+    case UInt8(ascii: "n"): return scanKeyword("null")
+    default: return scanNumber()
     }
   }
 
-  private mutating func object(depth: Int) -> Bool {
+  private mutating func scanObject(depth: Int) -> Bool {
     position += 1
     skipSpace()
     if consume(UInt8(ascii: "}")) { return true }
@@ -91,13 +91,13 @@ private struct OutlineScanner {
     var seen: UInt64 = 0
     while true {
       let start = position + 1
-      guard position < text.count, text[position] == UInt8(ascii: "\""), string() else {
+      guard position < text.count, text[position] == UInt8(ascii: "\""), scanString() else {
         return false
       }
       let name = start..<position - 1
       let bit: UInt64 = 1 &<< UInt64(truncatingIfNeeded: name.count &* 7 &+ Int(text[position - 2]))
-      guard names.count - first < JSONOutline.membersMax,
-        seen & bit == 0 || isNew(name, from: first)
+      guard names.count - first < JSONMemberOffsets.membersMax,
+        seen & bit == 0 || isUniqueName(name, from: first)
       else { return false }
       seen |= bit
       names.append(name)
@@ -105,10 +105,10 @@ private struct OutlineScanner {
       guard consume(UInt8(ascii: ":")) else { return false }
       skipSpace()
       let valueStart = position
-      guard value(depth: depth) else { return false }
+      guard scanValue(depth: depth) else { return false }
       if depth == 2, recordsMembers {
         members.append(
-          JSONOutline.Member(outer: names[first - 1], inner: name, value: valueStart..<position))
+          JSONMemberOffsets.Member(outer: names[first - 1], inner: name, value: valueStart..<position))
       }
       skipSpace()
       if consume(UInt8(ascii: "}")) {
@@ -121,17 +121,17 @@ private struct OutlineScanner {
   }
 
   /// Names are compared as raw bytes, since each supported name has only one encoding.
-  private func isNew(_ name: Range<Int>, from first: Int) -> Bool {
+  private func isUniqueName(_ name: Range<Int>, from first: Int) -> Bool {
     // Uses manual indexing, because slice iterators took a fifth of the scan time.
     var other = first
     while other < names.count {
-      if names[other].count == name.count, isSame(names[other], name) { return false }
+      if names[other].count == name.count, haveSameBytes(names[other], name) { return false }
       other += 1
     }
     return true
   }
 
-  private func isSame(_ left: Range<Int>, _ right: Range<Int>) -> Bool {
+  private func haveSameBytes(_ left: Range<Int>, _ right: Range<Int>) -> Bool {
     var offset = 0
     while offset < left.count {
       if text[left.lowerBound + offset] != text[right.lowerBound + offset] { return false }
@@ -140,12 +140,12 @@ private struct OutlineScanner {
     return true
   }
 
-  private mutating func array(depth: Int) -> Bool {
+  private mutating func scanArray(depth: Int) -> Bool {
     position += 1
     skipSpace()
     if consume(UInt8(ascii: "]")) { return true }
     while true {
-      guard value(depth: depth) else { return false }
+      guard scanValue(depth: depth) else { return false }
       skipSpace()
       if consume(UInt8(ascii: "]")) { return true }
       guard consume(UInt8(ascii: ",")) else { return false }
@@ -153,7 +153,7 @@ private struct OutlineScanner {
     }
   }
 
-  private mutating func string() -> Bool {
+  private mutating func scanString() -> Bool {
     position += 1
     while true {
       position = text.plainTextEnd(from: position)
@@ -176,7 +176,7 @@ private struct OutlineScanner {
     }
   }
 
-  private mutating func number() -> Bool {
+  private mutating func scanNumber() -> Bool {
     _ = consume(UInt8(ascii: "-"))
     let first = position
     while position < text.count, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(text[position]) {
@@ -187,7 +187,7 @@ private struct OutlineScanner {
       && (position == first + 1 || position > first && text[first] != UInt8(ascii: "0"))
   }
 
-  private mutating func word(_ word: String) -> Bool {
+  private mutating func scanKeyword(_ word: String) -> Bool {
     let start = position
     position = min(text.count, start + word.utf8.count)
     return text[start..<position].elementsEqual(word.utf8)
@@ -195,10 +195,10 @@ private struct OutlineScanner {
 
   @inline(__always)
   private mutating func skipSpace() {
-    if position < text.count, text[position] <= 0x20 { skipMoreSpace() }
+    if position < text.count, text[position] <= 0x20 { skipRemainingSpace() }
   }
 
-  private mutating func skipMoreSpace() {
+  private mutating func skipRemainingSpace() {
     while position < text.count {
       switch text[position] {
       case 0x20, 0x09, 0x0A, 0x0D: (position, hasSpace) = (position + 1, true)

@@ -2,7 +2,7 @@ public import Base
 
 /// The limits and options of the JSON parser.
 public struct JSONOptions: Hashable, Sendable {
-  public enum DuplicateMembers: Hashable, Sendable {
+  public enum DuplicateMemberPolicy: Hashable, Sendable {
     case rejected
     /// The last value is used, at the position of the first, as in Go's encoding/json.
     case lastWins
@@ -18,13 +18,13 @@ public struct JSONOptions: Hashable, Sendable {
   /// The maximum nesting depth of arrays and objects. 1 allows no nesting.
   public var depthMax: Int
   public var bytesMax: Int
-  public var duplicateMembers: DuplicateMembers
+  public var duplicateMembers: DuplicateMemberPolicy
   public var invalidUnicode: InvalidUnicodePolicy
   /// Whether strings that exceed `String.combiningMarksMax` are rejected.
   public var limitsCombiningMarks: Bool
 
   public init(
-    depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMembers = .rejected,
+    depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMemberPolicy = .rejected,
     invalidUnicode: InvalidUnicodePolicy = .rejected, limitsCombiningMarks: Bool = false
   ) {
     self.depthMax = depthMax
@@ -96,30 +96,30 @@ struct JSONParser {
   }
 
   mutating func parseDocument() throws(JSONError) -> JSONValue {
-    if text.count > options.bytesMax { throw failure(.tooLong(limit: options.bytesMax), at: 0) }
+    if text.count > options.bytesMax { throw makeError(.tooLong(limit: options.bytesMax), at: 0) }
     skipSpace()
     let value = try parseValue(depth: 0)
     skipSpace()
-    if offset < text.count { throw failure(.trailingBytes, at: offset) }
+    if offset < text.count { throw makeError(.trailingBytes, at: offset) }
     return value
   }
 
   private mutating func parseValue(depth: Int) throws(JSONError) -> JSONValue {
-    guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
+    guard offset < text.count else { throw makeError(.unexpectedEnd, at: offset) }
     switch text[offset] {
     case UInt8(ascii: "{"): return .object(try parseObject(depth: try incrementDepth(depth)))
     case UInt8(ascii: "["): return .array(try parseArray(depth: try incrementDepth(depth)))
     case UInt8(ascii: "\""): return .string(try parseString())
-    case UInt8(ascii: "t"): return try parseWord("true", as: true)
-    case UInt8(ascii: "f"): return try parseWord("false", as: false)
-    case UInt8(ascii: "n"): return try parseWord("null", as: nil)
+    case UInt8(ascii: "t"): return try parseKeyword("true", as: true)
+    case UInt8(ascii: "f"): return try parseKeyword("false", as: false)
+    case UInt8(ascii: "n"): return try parseKeyword("null", as: nil)
     case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return try parseNumber()
-    default: throw failure(.unexpectedByte(text[offset]), at: offset)
+    default: throw makeError(.unexpectedByte(text[offset]), at: offset)
     }
   }
 
   private func incrementDepth(_ depth: Int) throws(JSONError) -> Int {
-    if depth >= options.depthMax { throw failure(.tooDeep(limit: options.depthMax), at: offset) }
+    if depth >= options.depthMax { throw makeError(.tooDeep(limit: options.depthMax), at: offset) }
     return depth + 1
   }
 
@@ -131,9 +131,9 @@ struct JSONParser {
     var positions = MemberIndex()
     while true {
       let start = offset
-      guard start < text.count else { throw failure(.unexpectedEnd, at: start) }
+      guard start < text.count else { throw makeError(.unexpectedEnd, at: start) }
       guard text[start] == UInt8(ascii: "\"") else {
-        throw failure(.unexpectedByte(text[start]), at: start)
+        throw makeError(.unexpectedByte(text[start]), at: start)
       }
       let name = try parseString()
       skipSpace()
@@ -148,7 +148,7 @@ struct JSONParser {
       }
       if let duplicateIndex = positions.position(of: name, in: members[first...]) {
         switch options.duplicateMembers {
-        case .rejected: throw failure(.duplicateMember(name), at: start)
+        case .rejected: throw makeError(.duplicateMember(name), at: start)
         case .lastWins:
           members[duplicateIndex].value = value
           if duplicates.count < Self.duplicatesMax { duplicates.append(name) }
@@ -174,7 +174,7 @@ struct JSONParser {
     let first = elements.count
     while true {
       let known = duplicates.count
-      elements.append(isShared ? try parseShared(depth: depth) : try parseValue(depth: depth))
+      elements.append(isShared ? try parseSharedSubtree(depth: depth) : try parseValue(depth: depth))
       for position in known..<duplicates.count {
         let inner = duplicates[position]
         let separator = inner.utf8.first == UInt8(ascii: "[") ? "" : "."
@@ -200,7 +200,7 @@ struct JSONParser {
     return suffix
   }
 
-  private mutating func parseWord(
+  private mutating func parseKeyword(
     _ word: String, as value: JSONValue
   ) throws(JSONError) -> JSONValue {
     for byte in word.utf8 { try expect(byte) }
@@ -215,22 +215,22 @@ struct JSONParser {
     guard !isInSubtree, subtrees?.sharesSubtrees(below: name) == true, offset < text.count else {
       return try parseValue(depth: depth)
     }
-    guard text[offset] == UInt8(ascii: "[") else { return try parseShared(depth: depth) }
+    guard text[offset] == UInt8(ascii: "[") else { return try parseSharedSubtree(depth: depth) }
     return .array(try parseArray(depth: try incrementDepth(depth), isShared: true))
   }
 
-  private mutating func parseShared(depth: Int) throws(JSONError) -> JSONValue {
+  private mutating func parseSharedSubtree(depth: Int) throws(JSONError) -> JSONValue {
     guard offset < text.count, text[offset] == UInt8(ascii: "{") else {
       return try parseValue(depth: depth)
     }
-    if depth + JSONOutline.depthMax <= options.depthMax,
+    if depth + JSONMemberOffsets.depthMax <= options.depthMax,
       let known = subtrees?.recentObject(atStartOf: Bytes(text)[offset..<text.count])
     {
       offset += known.text.count
       return .object(JSONObject(known))
     }
-    guard let span = sharedSpan(depth) else { return try parseValue(depth: depth) }
-    if let known = subtrees?.object(of: Bytes(text)[span]) {
+    guard let span = shareableObjectRange(depth) else { return try parseValue(depth: depth) }
+    if let known = subtrees?.cachedObject(of: Bytes(text)[span]) {
       offset = span.upperBound
       return .object(JSONObject(known))
     }
@@ -238,11 +238,11 @@ struct JSONParser {
     let copy = Bytes(Array(text[span]))
     isInSubtree = true
     defer { isInSubtree = false }
-    let encoded: EncodedObject
-    if let compact = EncodedObject(compact: copy) {
+    let encoded: LazyJSONObject
+    if let compact = LazyJSONObject(compact: copy) {
       encoded = compact
     } else {
-      encoded = EncodedObject(copy, parsed: try parseObject(depth: try incrementDepth(depth)))
+      encoded = LazyJSONObject(copy, parsed: try parseObject(depth: try incrementDepth(depth)))
     }
     offset = span.upperBound
     subtrees?.insert(encoded)
@@ -251,7 +251,7 @@ struct JSONParser {
 
   /// Returns the range of the object that starts here, if its length and depth allow sharing it.
   /// The object may still be malformed.
-  private func sharedSpan(_ depth: Int) -> Range<Int>? {
+  private func shareableObjectRange(_ depth: Int) -> Range<Int>? {
     let text = text.span
     let end = min(text.count, offset + SharedSubtrees.bytes.upperBound)
     var open = 0
@@ -288,14 +288,14 @@ struct JSONParser {
       if !consume(UInt8(ascii: "+")) { _ = consume(UInt8(ascii: "-")) }
       try consumeDigits(of: start)
     }
-    if offset < text.count, text[offset].isDigit { throw failure(.invalidNumber, at: start) }
+    if offset < text.count, text[offset].isDigit { throw makeError(.invalidNumber, at: start) }
     return .number(JSONNumber(checked: String(decoding: text[start..<offset], as: UTF8.self)))
   }
 
   private mutating func consumeDigits(of start: Int) throws(JSONError) {
     let first = offset
     while offset < text.count, text[offset].isDigit { offset += 1 }
-    if offset == first { throw failure(.invalidNumber, at: start) }
+    if offset == first { throw makeError(.invalidNumber, at: start) }
   }
 
   // MARK: - Strings
@@ -305,11 +305,11 @@ struct JSONParser {
     let position = text.unescapedTextEnd(from: start)
     if position < text.count, text[position] == UInt8(ascii: "\"") {
       offset = position + 1
-      return try decode(text[start..<position])
+      return try decodeUTF8(text[start..<position])
     }
     offset = position
-    guard position < text.count else { throw failure(.unexpectedEnd, at: position) }
-    if text[position] < 0x20 { throw failure(.controlCharacter(text[position]), at: position) }
+    guard position < text.count else { throw makeError(.unexpectedEnd, at: position) }
+    if text[position] < 0x20 { throw makeError(.controlCharacter(text[position]), at: position) }
     return try parseEscapedString(from: start)
   }
 
@@ -321,21 +321,21 @@ struct JSONParser {
       switch byte {
       case UInt8(ascii: "\""):
         offset += 1
-        return try decode(unescaped[...], from: start)
+        return try decodeUTF8(unescaped[...], from: start)
       case UInt8(ascii: "\\"): try parseEscape(into: &unescaped)
-      case 0..<0x20: throw failure(.controlCharacter(byte), at: offset)
+      case 0..<0x20: throw makeError(.controlCharacter(byte), at: offset)
       default:
         unescaped.append(byte)
         offset += 1
       }
     }
-    throw failure(.unexpectedEnd, at: offset)
+    throw makeError(.unexpectedEnd, at: offset)
   }
 
   private mutating func parseEscape(into unescaped: inout [UInt8]) throws(JSONError) {
     let start = offset
     offset += 1
-    guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
+    guard offset < text.count else { throw makeError(.unexpectedEnd, at: offset) }
     let letter = text[offset]
     offset += 1
     switch letter {
@@ -348,7 +348,7 @@ struct JSONParser {
     case UInt8(ascii: "u"):
       let scalar = try parseUnicodeEscape(from: start)
       unescaped.append(contentsOf: Array(String(Character(scalar)).utf8))
-    default: throw failure(.invalidEscape, at: start)
+    default: throw makeError(.invalidEscape, at: start)
     }
   }
 
@@ -365,7 +365,7 @@ struct JSONParser {
         return scalar
       }
     }
-    guard options.invalidUnicode == .replaced else { throw failure(.loneSurrogate, at: start) }
+    guard options.invalidUnicode == .replaced else { throw makeError(.loneSurrogate, at: start) }
     // The text after the unpaired surrogate is parsed normally.
     offset = end
     return "\u{FFFD}"
@@ -374,30 +374,30 @@ struct JSONParser {
   private mutating func parseHexDigits() throws(JSONError) -> UInt32 {
     var value: UInt32 = 0
     for _ in 0..<4 {
-      guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
+      guard offset < text.count else { throw makeError(.unexpectedEnd, at: offset) }
       let byte = text[offset]
       switch byte {
       case UInt8(ascii: "0")...UInt8(ascii: "9"):
         value = value << 4 | UInt32(byte - UInt8(ascii: "0"))
       case UInt8(ascii: "a")...UInt8(ascii: "f"), UInt8(ascii: "A")...UInt8(ascii: "F"):
         value = value << 4 | UInt32((byte | 0x20) - UInt8(ascii: "a") + 10)
-      default: throw failure(.invalidEscape, at: offset)
+      default: throw makeError(.invalidEscape, at: offset)
       }
       offset += 1
     }
     return value
   }
 
-  private mutating func decode(
+  private mutating func decodeUTF8(
     _ bytes: ArraySlice<UInt8>, from start: Int? = nil
   ) throws(JSONError) -> String {
-    let valid = subtrees == nil ? String(utf8: bytes) : subtrees?.text(of: bytes)
+    let valid = subtrees == nil ? String(utf8: bytes) : subtrees?.internString(of: bytes)
     guard valid != nil || options.invalidUnicode == .replaced else {
-      throw failure(.invalidUTF8, at: start ?? bytes.startIndex)
+      throw makeError(.invalidUTF8, at: start ?? bytes.startIndex)
     }
     let string = valid ?? Self.replacingInvalidUTF8(bytes)
     if options.limitsCombiningMarks, string.hasTooManyCombiningMarks {
-      throw failure(.tooManyCombiningMarks, at: start ?? bytes.startIndex)
+      throw makeError(.tooManyCombiningMarks, at: start ?? bytes.startIndex)
     }
     return string
   }
@@ -440,11 +440,11 @@ struct JSONParser {
 
   private mutating func expect(_ byte: UInt8) throws(JSONError) {
     if consume(byte) { return }
-    guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
-    throw failure(.unexpectedByte(text[offset]), at: offset)
+    guard offset < text.count else { throw makeError(.unexpectedEnd, at: offset) }
+    throw makeError(.unexpectedByte(text[offset]), at: offset)
   }
 
-  private func failure(_ reason: JSONError.Reason, at position: Int) -> JSONError {
+  private func makeError(_ reason: JSONError.Reason, at position: Int) -> JSONError {
     var line = 1
     var column = 1
     for byte in text[..<min(position, text.count)] {

@@ -81,7 +81,7 @@ private struct PatchBudget {
   var shifts = JSONPatch.shiftsMax
 
   /// Checks that `value` may be put at `path`. `isCopy` is false for a value of the patch itself.
-  mutating func admit(_ value: JSONValue, at path: JSONPointer, isCopy: Bool)
+  mutating func chargeForInsertion(_ value: JSONValue, at path: JSONPointer, isCopy: Bool)
     throws(JSONPatchFailure)
   {
     let size = JSONSize(of: value)
@@ -90,7 +90,7 @@ private struct PatchBudget {
     guard path.tokens.count + size.depth <= JSONOptions().depthMax else { throw .tooDeep }
   }
 
-  mutating func shift(_ count: Int) throws(JSONPatchFailure) {
+  mutating func chargeForShifts(_ count: Int) throws(JSONPatchFailure) {
     shifts -= count
     guard shifts >= 0 else { throw .copyLimitExceeded }
   }
@@ -125,56 +125,56 @@ extension JSONPatch.Operation {
   ) throws(JSONPatchFailure) {
     switch self {
     case .add(let path, let value):
-      try budget.admit(value, at: path, isCopy: false)
-      try target.edit(.add(value), at: path, &budget)
-    case .remove(let path): try target.edit(.remove, at: path, &budget)
+      try budget.chargeForInsertion(value, at: path, isCopy: false)
+      try target.applyEdit(.add(value), at: path, &budget)
+    case .remove(let path): try target.applyEdit(.remove, at: path, &budget)
     case .replace(let path, let value):
-      try budget.admit(value, at: path, isCopy: false)
-      try target.edit(.replace(value), at: path, &budget)
+      try budget.chargeForInsertion(value, at: path, isCopy: false)
+      try target.applyEdit(.replace(value), at: path, &budget)
     case .move(let source, let path):
       guard let value = target[source] else { throw .pathNotFound(source) }
       if source == path { return }
       if source.isPrefix(of: path) { throw .movedIntoItself(path) }
-      if path.tokens.count > source.tokens.count { try budget.admit(value, at: path, isCopy: true) }
-      try target.edit(.remove, at: source, &budget)
-      try target.edit(.add(value), at: path, &budget)
+      if path.tokens.count > source.tokens.count { try budget.chargeForInsertion(value, at: path, isCopy: true) }
+      try target.applyEdit(.remove, at: source, &budget)
+      try target.applyEdit(.add(value), at: path, &budget)
     case .copy(let source, let path):
       guard let value = target[source] else { throw .pathNotFound(source) }
-      try budget.admit(value, at: path, isCopy: true)
-      try target.edit(.add(value), at: path, &budget)
+      try budget.chargeForInsertion(value, at: path, isCopy: true)
+      try target.applyEdit(.add(value), at: path, &budget)
     case .test(let path, let value):
       let isMember = target[JSONPointer(path.tokens.dropLast())]?.object != nil
       let found = target[path]
       guard found != nil || isMember else { throw .pathNotFound(path) }
-      if !(found ?? .null).isSame(as: value) { throw .testFailed(path) }
+      if !(found ?? .null).isSemanticallySame(as: value) { throw .testFailed(path) }
     }
   }
 }
 
 extension JSONValue {
   /// RFC 6902 section 4.6: as `==`, but numbers are equal when their values are.
-  fileprivate func isSame(as other: JSONValue) -> Bool {
+  fileprivate func isSemanticallySame(as other: JSONValue) -> Bool {
     switch (self, other) {
     case (.number(let left), .number(let right)):
       // A very long number would be converted again for each operation.
       left == right
         || (left.text.utf8.count <= 1024 && left.double != nil && left.double == right.double)
     case (.array(let left), .array(let right)):
-      left.count == right.count && zip(left, right).allSatisfy { $0.isSame(as: $1) }
+      left.count == right.count && zip(left, right).allSatisfy { $0.isSemanticallySame(as: $1) }
     case (.object(let left), .object(let right)):
       left.count == right.count
         && left.members.allSatisfy { member in
-          right[member.name].map { member.value.isSame(as: $0) } ?? false
+          right[member.name].map { member.value.isSemanticallySame(as: $0) } ?? false
         }
     case (.null, _), (.bool, _), (.number, _), (.string, _), (.array, _), (.object, _):
       self == other
     }
   }
 
-  fileprivate mutating func edit(
+  fileprivate mutating func applyEdit(
     _ edit: Edit, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
-    guard pointer.tokens.isEmpty else { return try descend(edit, pointer, depth: 0, &budget) }
+    guard pointer.tokens.isEmpty else { return try applyNestedEdit(edit, pointer, depth: 0, &budget) }
     switch edit {
     case .add(let value), .replace(let value): self = value
     case .remove: throw .pathNotFound(pointer)
@@ -182,7 +182,7 @@ extension JSONValue {
   }
 
   /// Removes each nested value before editing it, to avoid copy-on-write.
-  private mutating func descend(
+  private mutating func applyNestedEdit(
     _ edit: Edit, _ pointer: JSONPointer, depth: Int, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     let token = pointer.tokens[depth]
@@ -190,25 +190,25 @@ extension JSONValue {
     if var object = self.object {
       self = .null
       if isLast {
-        try object.edit(edit, member: token, at: pointer, &budget)
+        try object.applyEdit(edit, member: token, at: pointer, &budget)
       } else {
         guard var inner = object[token] else { throw .pathNotFound(pointer) }
         object[token] = .null
-        try inner.descend(edit, pointer, depth: depth + 1, &budget)
+        try inner.applyNestedEdit(edit, pointer, depth: depth + 1, &budget)
         object[token] = inner
       }
       self = .object(object)
     } else if var elements = self.array {
       self = .null
       if isLast {
-        try elements.edit(edit, position: token, at: pointer, &budget)
+        try elements.applyEdit(edit, position: token, at: pointer, &budget)
       } else {
         guard let position = JSONPointer.arrayIndex(token, count: elements.count) else {
           throw .pathNotFound(pointer)
         }
         var inner = elements[position]
         elements[position] = .null
-        try inner.descend(edit, pointer, depth: depth + 1, &budget)
+        try inner.applyNestedEdit(edit, pointer, depth: depth + 1, &budget)
         elements[position] = inner
       }
       self = .array(elements)
@@ -226,7 +226,7 @@ private enum Edit {
 }
 
 extension JSONObject {
-  fileprivate mutating func edit(
+  fileprivate mutating func applyEdit(
     _ edit: Edit, member: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     switch edit {
@@ -239,20 +239,20 @@ extension JSONObject {
 }
 
 extension [JSONValue] {
-  fileprivate mutating func edit(
+  fileprivate mutating func applyEdit(
     _ edit: Edit, position token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     if case .add(let value) = edit {
       let position = token == "-" ? count : JSONPointer.arrayIndex(token, count: count + 1)
       guard let position else { throw .invalidIndex(pointer) }
-      try budget.shift(count - position)
+      try budget.chargeForShifts(count - position)
       return insert(value, at: position)
     }
     guard let position = JSONPointer.arrayIndex(token, count: count) else {
       throw .pathNotFound(pointer)
     }
     if case .replace(let value) = edit { return self[position] = value }
-    try budget.shift(count - position)
+    try budget.chargeForShifts(count - position)
     remove(at: position)
   }
 }

@@ -48,7 +48,7 @@ public struct JSONPointer: Hashable, Sendable {
   /// Whether `other` points to the same location or to a descendant of it.
   public func isPrefix(of other: JSONPointer) -> Bool {
     other.tokens.count >= tokens.count
-      && zip(tokens, other.tokens).allSatisfy { $0.hasBytes(of: $1) }
+      && zip(tokens, other.tokens).allSatisfy { $0.hasSameBytes(of: $1) }
   }
 }
 

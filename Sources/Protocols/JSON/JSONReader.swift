@@ -65,22 +65,22 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   /// Returns the error for a value that is missing or does not match the description.
   @inline(never)
-  public func expected(_ description: String) -> Failure {
+  public func expectationError(_ description: String) -> Failure {
     if memberName != nil, !isPresent { return Failure(missing: path, expected: description) }
     return Failure(path: path, expected: description)
   }
 
   /// Converts the value, and throws `expected(description)` if the conversion returns nil.
-  @inlinable public func read<Value>(
+  @inlinable public func convertValue<Value>(
     _ description: @autoclosure () -> String, _ convert: (JSONValue) -> Value?
   ) throws(Failure) -> Value {
-    guard let converted = convert(value) else { throw expected(description()) }
+    guard let converted = convert(value) else { throw expectationError(description()) }
     return converted
   }
 
-  @inlinable public func string() throws(Failure) -> String { try read("a string", \.string) }
+  @inlinable public func string() throws(Failure) -> String { try convertValue("a string", \.string) }
 
-  @inlinable public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
+  @inlinable public func bool() throws(Failure) -> Bool { try convertValue("true or false", \.bool) }
 
   /// Reads an integer within the range, which must also fit in an `Int64`.
   @inlinable public func integer<Number: FixedWidthInteger>(
@@ -88,14 +88,14 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   ) throws(Failure) -> Number {
     guard let wideValue = value.int64, let number = Number(exactly: wideValue),
       range.contains(number)
-    else { throw expected("an integer from \(range.lowerBound) to \(range.upperBound)") }
+    else { throw expectationError("an integer from \(range.lowerBound) to \(range.upperBound)") }
     return number
   }
 
   /// Returns `elements`, and throws unless the value is null or a list within the limit.
   @inlinable public func list(atMost limit: Int = .max) throws(Failure) -> [Self] {
-    if isPresent, try read("a list", \.array).count > limit {
-      throw expected("at most \(limit) items")
+    if isPresent, try convertValue("a list", \.array).count > limit {
+      throw expectationError("at most \(limit) items")
     }
     return elements
   }
@@ -106,7 +106,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   /// Returns `names`, and throws unless the value is null or a mapping.
   public func keys() throws(Failure) -> [String] {
-    if isPresent, value.object == nil { throw expected("a mapping") }
+    if isPresent, value.object == nil { throw expectationError("a mapping") }
     return names
   }
 }

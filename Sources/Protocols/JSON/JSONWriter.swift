@@ -42,7 +42,7 @@ extension JSONValue {
         buffer.writeSeparator(position, level)
         element.write(into: &buffer, level: level.map { $0 + 1 })
       }
-      if !elements.isEmpty { buffer.breakLine(level) }
+      if !elements.isEmpty { buffer.writeNewline(level) }
       buffer.write(UInt8(ascii: "]"))
     case .object(let object):
       if level == nil, let text = object.compactText { return buffer.write(text) }
@@ -54,7 +54,7 @@ extension JSONValue {
         if level != nil { buffer.write(UInt8(ascii: " ")) }
         member.value.write(into: &buffer, level: level.map { $0 + 1 })
       }
-      if !object.isEmpty { buffer.breakLine(level) }
+      if !object.isEmpty { buffer.writeNewline(level) }
       buffer.write(UInt8(ascii: "}"))
     }
   }
@@ -64,11 +64,11 @@ extension ByteBuffer {
   /// Writes `text` as a JSON string with its quotes.
   public mutating func write(jsonString text: String) {
     write(UInt8(ascii: "\""))
-    if Self.isPlain(text) { write(text) } else { write(escaping: text) }
+    if Self.needsNoEscaping(text) { write(text) } else { write(escaping: text) }
     write(UInt8(ascii: "\""))
   }
 
-  private static func isPlain(_ text: String) -> Bool {
+  private static func needsNoEscaping(_ text: String) -> Bool {
     let bytes = text.utf8.span
     // A loop without an early exit is compiled to vector instructions.
     var escapes: UInt8 = 0
@@ -106,10 +106,10 @@ extension ByteBuffer {
   /// Writes the comma and indentation before the element at `position`.
   fileprivate mutating func writeSeparator(_ position: Int, _ level: Int?) {
     if position > 0 { write(UInt8(ascii: ",")) }
-    breakLine(level.map { $0 + 1 })
+    writeNewline(level.map { $0 + 1 })
   }
 
-  fileprivate mutating func breakLine(_ level: Int?) {
+  fileprivate mutating func writeNewline(_ level: Int?) {
     guard let level else { return }
     write(UInt8(ascii: "\n"))
     for _ in 0..<level { write("  ") }

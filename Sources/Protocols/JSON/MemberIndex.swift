@@ -9,7 +9,7 @@ struct MemberIndex {
   /// `members` must be the members of the previous call, plus any appended since.
   mutating func position(of name: String, in members: ArraySlice<JSONObject.Member>) -> Int? {
     guard members.count > Self.linearSearchMax else {
-      return members.firstIndex { $0.name.hasBytes(of: name) }
+      return members.firstIndex { $0.name.hasSameBytes(of: name) }
     }
     for position in members.startIndex + positions.count..<members.endIndex {
       positions[Bytes(members[position].name)] = position

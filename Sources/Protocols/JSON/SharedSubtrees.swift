@@ -16,7 +16,7 @@ public struct SharedSubtrees: Sendable {
 
   private let names: [String]
   /// The subtrees by the checksum of their text. On a collision, the later one is kept.
-  private var objects: [UInt32: EncodedObject] = [:]
+  private var objects: [UInt32: LazyJSONObject] = [:]
   /// The checksums of recently read subtrees, by a hash of their first bytes.
   private var recent: [UInt32] = []
   /// Unused entries are removed when this many more bytes have been added.
@@ -33,41 +33,41 @@ public struct SharedSubtrees: Sendable {
   public var count: Int { objects.count }
 
   /// Returns nil for invalid UTF-8.
-  mutating func text(of bytes: ArraySlice<UInt8>) -> String? {
+  mutating func internString(of bytes: ArraySlice<UInt8>) -> String? {
     guard InternedStrings.bytes.contains(bytes.count), texts != nil else {
       return String(utf8: bytes)
     }
-    return texts?.text(of: bytes)
+    return texts?.intern(of: bytes)
   }
 
   func sharesSubtrees(below name: String) -> Bool {
-    for index in names.indices where names[index].hasBytes(of: name) { return true }
+    for index in names.indices where names[index].hasSameBytes(of: name) { return true }
     return false
   }
 
   /// Returns a recently read compact subtree with which the text begins. No object's text is a
   /// prefix of another's, so the caller need not search for its end.
-  func recentObject(atStartOf text: Bytes) -> EncodedObject? {
-    guard !recent.isEmpty, let slot = Self.slot(of: text), let object = objects[recent[slot]],
+  func recentObject(atStartOf text: Bytes) -> LazyJSONObject? {
+    guard !recent.isEmpty, let slot = Self.recentSlotIndex(of: text), let object = objects[recent[slot]],
       object.isCompact, text.hasPrefix(object.text)
     else { return nil }
     return object
   }
 
-  mutating func object(of text: Bytes) -> EncodedObject? {
+  mutating func cachedObject(of text: Bytes) -> LazyJSONObject? {
     let checksum = CRC32C.checksum(text)
-    if let slot = Self.slot(of: text) {
+    if let slot = Self.recentSlotIndex(of: text) {
       if recent.isEmpty { recent = [UInt32](repeating: 0, count: Self.recentCount) }
       recent[slot] = checksum
     }
     return objects[checksum].flatMap { $0.text == text ? $0 : nil }
   }
 
-  private static func slot(of text: Bytes) -> Int? {
+  private static func recentSlotIndex(of text: Bytes) -> Int? {
     text.count < prefixBytes ? nil : Int(CRC32C.checksum(text.prefix(prefixBytes))) % recentCount
   }
 
-  mutating func insert(_ object: EncodedObject) {
+  mutating func insert(_ object: LazyJSONObject) {
     objects[CRC32C.checksum(object.text)] = object
     bytesUntilSweep -= object.text.count
     if bytesUntilSweep < 0 { removeUnused() }

@@ -67,7 +67,7 @@ public struct ProtobufReader: Sendable {
 
   @inlinable
   public mutating func readUInt64(_ field: ProtobufField) throws(ProtobufError) -> UInt64 {
-    guard field.wireType == 0 else { throw unexpected(field) }
+    guard field.wireType == 0 else { throw wrongWireTypeError(field) }
     return try readVarint()
   }
 
@@ -90,7 +90,7 @@ public struct ProtobufReader: Sendable {
 
   /// Reads the bit pattern of a double or fixed64.
   public mutating func readFixed64(_ field: ProtobufField) throws(ProtobufError) -> UInt64 {
-    guard field.wireType == 1 else { throw unexpected(field) }
+    guard field.wireType == 1 else { throw wrongWireTypeError(field) }
     guard end - offset >= 8 else { throw .truncated(offset: offset) }
     var bits: UInt64 = 0
     for byteIndex in (0..<8).reversed() { bits = bits << 8 | UInt64(bytes[offset + byteIndex]) }
@@ -126,9 +126,9 @@ public struct ProtobufReader: Sendable {
       values.append(try readInt32(field))
       return
     }
-    let outerEnd = try enter(field)
+    let outerEnd = try enterMessage(field)
     while offset < end { values.append(Int32(truncatingIfNeeded: try readVarint())) }
-    leave(to: outerEnd)
+    leaveMessage(to: outerEnd)
   }
 
   @inlinable
@@ -136,9 +136,9 @@ public struct ProtobufReader: Sendable {
     _ field: ProtobufField, as type: Message.Type = Message.self
   ) throws(ProtobufError) -> Message {
     var message = Message()
-    let outerEnd = try enter(field)
+    let outerEnd = try enterMessage(field)
     try message.merge(from: &self)
-    leave(to: outerEnd)
+    leaveMessage(to: outerEnd)
     return message
   }
 
@@ -148,9 +148,9 @@ public struct ProtobufReader: Sendable {
     _ field: ProtobufField, into message: inout Message?
   ) throws(ProtobufError) {
     var merged = message ?? Message()
-    let outerEnd = try enter(field)
+    let outerEnd = try enterMessage(field)
     try merged.merge(from: &self)
-    leave(to: outerEnd)
+    leaveMessage(to: outerEnd)
     message = merged
   }
 
@@ -194,7 +194,7 @@ public struct ProtobufReader: Sendable {
 
   @inlinable
   mutating func readLength(_ field: ProtobufField) throws(ProtobufError) -> Int {
-    guard field.wireType == 2 else { throw unexpected(field) }
+    guard field.wireType == 2 else { throw wrongWireTypeError(field) }
     let length = try readVarint()
     guard length <= UInt64(end - offset) else {
       throw .lengthOutOfRange(length, offset: offset)
@@ -204,7 +204,7 @@ public struct ProtobufReader: Sendable {
 
   /// Limits the reader to an embedded message. Returns the outer end offset for `leave`.
   @inlinable
-  mutating func enter(_ field: ProtobufField) throws(ProtobufError) -> Int {
+  mutating func enterMessage(_ field: ProtobufField) throws(ProtobufError) -> Int {
     let length = try readLength(field)
     guard depth < Self.depthMax else { throw .tooDeep(offset: offset) }
     let outerEnd = end
@@ -214,14 +214,14 @@ public struct ProtobufReader: Sendable {
   }
 
   @inlinable
-  mutating func leave(to outerEnd: Int) {
+  mutating func leaveMessage(to outerEnd: Int) {
     precondition(offset == end, "an embedded message was left before its end")
     depth -= 1
     end = outerEnd
   }
 
   @inlinable
-  func unexpected(_ field: ProtobufField) -> ProtobufError {
+  func wrongWireTypeError(_ field: ProtobufField) -> ProtobufError {
     .unexpectedWireType(field.wireType, field: field.number)
   }
 }

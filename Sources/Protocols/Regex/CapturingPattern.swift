@@ -10,7 +10,7 @@ public struct CapturingPattern: Sendable {
 
   private static let groupsMax = 100
 
-  private struct Offsets: CaptureStorage {
+  private struct CaptureOffsets: CaptureStorage {
     private var slots: [Int?] = []
 
     mutating func save(_ offset: Int, in slot: Int) {
@@ -39,23 +39,23 @@ public struct CapturingPattern: Sendable {
   /// Fills the template from the first match in `text`. Returns nil if nothing matches.
   public func expand(_ template: String, in text: String) -> String? {
     let bytes = Bytes(text)
-    var search = RegexSearch<Offsets>(program, in: bytes)
-    return search.find(from: 0, acceptsAnyMatch: false).map { fill(template, from: $0, in: bytes) }
+    var search = RegexSearch<CaptureOffsets>(program, in: bytes)
+    return search.find(from: 0, acceptsAnyMatch: false).map { expandTemplate(template, from: $0, in: bytes) }
   }
 
   /// Returns `text` with each match replaced by the expanded template.
   public func replacingMatches(in text: String, with template: String) -> String {
     let bytes = Bytes(text)
-    var search = RegexSearch<Offsets>(program, in: bytes)
+    var search = RegexSearch<CaptureOffsets>(program, in: bytes)
     var (result, end) = ("", 0)
     for match in search.findAll(limit: .max) {
-      result += bytes[end..<match.range.lowerBound].text + fill(template, from: match, in: bytes)
+      result += bytes[end..<match.range.lowerBound].text + expandTemplate(template, from: match, in: bytes)
       end = match.range.upperBound
     }
     return result + bytes.dropFirst(end).text
   }
 
-  private func fill(_ template: String, from match: RegexSearch<Offsets>.Match, in text: Bytes)
+  private func expandTemplate(_ template: String, from match: RegexSearch<CaptureOffsets>.Match, in text: Bytes)
     -> String
   {
     var (result, rest) = ("", template[...])
@@ -80,7 +80,7 @@ public struct CapturingPattern: Sendable {
     return String(name)
   }
 
-  private func range(named name: String, in match: RegexSearch<Offsets>.Match) -> Range<Int>? {
+  private func range(named name: String, in match: RegexSearch<CaptureOffsets>.Match) -> Range<Int>? {
     guard let number = Int(name), String(number) == name else {
       return groupNames.firstIndex(of: name).flatMap(match.notes.range)
     }

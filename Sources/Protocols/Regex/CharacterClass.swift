@@ -14,7 +14,7 @@ final class CharacterClass: Sendable {
       isNegated
         != scalars.contains { scalar in
           ranges.contains { $0.contains(scalar) }
-            || category.map { GeneralCategory.of(scalar, is: $0) } == true
+            || category.map { GeneralCategory.categoryOf(scalar, is: $0) } == true
         }
     }
   }
@@ -54,24 +54,24 @@ final class CharacterClass: Sendable {
     return parts.contains { $0.contains(anyOf: variants) }
   }
 
-  static let word = ranges("09AZ__az")
+  static let word = rangesFromPairs("09AZ__az")
 
   /// The classes of `\d`, `\s` and `\w`, by their letters.
   static let perl: [Unicode.Scalar: Ranges] = [
-    "d": ranges("09"), "s": ranges("\t\n\u{C}\r  "), "w": word,
+    "d": rangesFromPairs("09"), "s": rangesFromPairs("\t\n\u{C}\r  "), "w": word,
   ]
 
   /// The POSIX classes, such as `[[:alpha:]]`, by name.
   static let posix: [String: Ranges] = [
-    "alnum": ranges("09AZaz"), "alpha": ranges("AZaz"), "ascii": ranges("\0\u{7F}"),
-    "blank": ranges("\t\t  "), "cntrl": ranges("\0\u{1F}\u{7F}\u{7F}"), "digit": ranges("09"),
-    "graph": ranges("!~"), "lower": ranges("az"), "print": ranges(" ~"),
-    "punct": ranges("!/:@[`{~"),
-    "space": ranges("\t\r  "), "upper": ranges("AZ"), "word": word, "xdigit": ranges("09AFaf"),
+    "alnum": rangesFromPairs("09AZaz"), "alpha": rangesFromPairs("AZaz"), "ascii": rangesFromPairs("\0\u{7F}"),
+    "blank": rangesFromPairs("\t\t  "), "cntrl": rangesFromPairs("\0\u{1F}\u{7F}\u{7F}"), "digit": rangesFromPairs("09"),
+    "graph": rangesFromPairs("!~"), "lower": rangesFromPairs("az"), "print": rangesFromPairs(" ~"),
+    "punct": rangesFromPairs("!/:@[`{~"),
+    "space": rangesFromPairs("\t\r  "), "upper": rangesFromPairs("AZ"), "word": word, "xdigit": rangesFromPairs("09AFaf"),
   ]
 
   /// Converts each pair of scalars in the text to a range.
-  private static func ranges(_ ends: String) -> Ranges {
+  private static func rangesFromPairs(_ ends: String) -> Ranges {
     let values = ends.unicodeScalars.map(\.value)
     return stride(from: 0, to: values.count, by: 2).map { values[$0]...values[$0 + 1] }
   }

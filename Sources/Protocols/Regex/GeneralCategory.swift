@@ -5,7 +5,7 @@ enum GeneralCategory {
     !name.isEmpty && names.values.contains { $0.hasPrefix(name) }
   }
 
-  static func of(_ scalar: UInt32, is name: String) -> Bool {
+  static func categoryOf(_ scalar: UInt32, is name: String) -> Bool {
     Unicode.Scalar(scalar).flatMap { names[$0.properties.generalCategory] }?.hasPrefix(name) == true
   }
 

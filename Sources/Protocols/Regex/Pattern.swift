@@ -35,7 +35,7 @@ public struct Pattern: Sendable {
 
   /// Returns the ranges of the first `limit` non-overlapping matches. As in Go, an empty match
   /// directly after another match is ignored. Each match requires a separate search.
-  public func ranges(in text: Bytes, limit: Int = .max) -> [Range<Int>] {
+  public func matchRanges(in text: Bytes, limit: Int = .max) -> [Range<Int>] {
     var search = RegexSearch<NoCaptures>(program, in: text)
     return search.findAll(limit: limit).map { $0.range }
   }

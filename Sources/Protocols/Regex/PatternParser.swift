@@ -32,9 +32,9 @@ struct PatternParser {
   }
 
   mutating func parse() throws(PatternError) -> RegexExpression {
-    guard scalars.count <= Self.lengthMax else { throw failure(.size, from: 0, to: 20) }
-    let root = try choice()
-    guard next == nil else { throw failure(.unexpectedParenthesis, from: 0, to: scalars.count) }
+    guard scalars.count <= Self.lengthMax else { throw makeError(.size, from: 0, to: 20) }
+    let root = try parseAlternation()
+    guard next == nil else { throw makeError(.unexpectedParenthesis, from: 0, to: scalars.count) }
     return root.expression
   }
 
@@ -53,17 +53,17 @@ struct PatternParser {
     return true
   }
 
-  func text(_ range: Range<Int>) -> String { String(String.UnicodeScalarView(scalars[range])) }
+  func sourceText(_ range: Range<Int>) -> String { String(String.UnicodeScalarView(scalars[range])) }
 
-  func failure(_ kind: PatternError.Kind, from start: Int, to end: Int? = nil) -> PatternError {
-    PatternError(kind: kind, part: text(start..<(end ?? position)))
+  func makeError(_ kind: PatternError.Kind, from start: Int, to end: Int? = nil) -> PatternError {
+    PatternError(kind: kind, part: sourceText(start..<(end ?? position)))
   }
 
   // MARK: - Structure
 
-  private mutating func choice() throws(PatternError) -> CountedExpression {
-    var options = [try sequence()]
-    while consume("|") { options.append(try sequence()) }
+  private mutating func parseAlternation() throws(PatternError) -> CountedExpression {
+    var options = [try parseConcatenation()]
+    while consume("|") { options.append(try parseConcatenation()) }
     return options.count == 1 ? options[0] : Self.join(options, RegexExpression.choice)
   }
 
@@ -74,21 +74,21 @@ struct PatternParser {
       expression: make(parts.map(\.expression)), count: parts.map(\.count).max() ?? 1)
   }
 
-  private mutating func sequence() throws(PatternError) -> CountedExpression {
+  private mutating func parseConcatenation() throws(PatternError) -> CountedExpression {
     var parts: [CountedExpression] = []
     var lastOperator: Int?
     while let scalar = next, scalar != "|", scalar != ")" {
       let start = position
-      guard let (least, most) = try repetitionBounds() else {
-        parts += try atoms()
+      guard let (least, most) = try parseRepetitionBounds() else {
+        parts += try parseAtoms()
         lastOperator = nil
         continue
       }
       let isLazy = consume("?") != flags.isLazy
-      if let lastOperator { throw failure(.nestedRepetition, from: lastOperator) }
-      guard let body = parts.popLast() else { throw failure(.missingArgument, from: start) }
+      if let lastOperator { throw makeError(.nestedRepetition, from: lastOperator) }
+      guard let body = parts.popLast() else { throw makeError(.missingArgument, from: start) }
       let count = body.count * max(1, most ?? least)
-      guard count <= Self.countMax else { throw failure(.repeatCount, from: start) }
+      guard count <= Self.countMax else { throw makeError(.repeatCount, from: start) }
       parts.append(
         CountedExpression(
           expression: .repetition(body.expression, minCount: least, maxCount: most, isLazy: isLazy),
@@ -104,20 +104,20 @@ struct PatternParser {
   private func checkDepth(of expression: RegexExpression) throws(PatternError) {
     var (inner, levels) = (expression, 0)
     while case .repetition(let body, _, _, _) = inner { (inner, levels) = (body, levels + 1) }
-    guard levels <= 4 else { throw failure(.depth, from: 0, to: scalars.count) }
+    guard levels <= 4 else { throw makeError(.depth, from: 0, to: scalars.count) }
   }
 
   /// Parses a repetition operator. A brace that does not start one is a literal.
-  private mutating func repetitionBounds() throws(PatternError) -> (least: Int, most: Int?)? {
+  private mutating func parseRepetitionBounds() throws(PatternError) -> (least: Int, most: Int?)? {
     if consume("*") { return (0, nil) }
     if consume("+") { return (1, nil) }
     if consume("?") { return (0, 1) }
     let start = position
-    if consume("{"), let least = number() {
-      let most = consume(",") ? number() : least
+    if consume("{"), let least = parseNumber() {
+      let most = consume(",") ? parseNumber() : least
       if consume("}") {
         guard max(least, most ?? 0) <= Self.countMax, least <= most ?? least else {
-          throw failure(.repeatCount, from: start)
+          throw makeError(.repeatCount, from: start)
         }
         return (least, most)
       }
@@ -127,21 +127,21 @@ struct PatternParser {
   }
 
   /// Parses a decimal number. Consumes nothing if it has a leading zero.
-  private mutating func number() -> Int? {
+  private mutating func parseNumber() -> Int? {
     let digits = scalars[position...].prefix { ("0"..."9").contains($0) }
     guard let first = digits.first, first != "0" || digits.count == 1 else { return nil }
     position += digits.count
-    return Int(text(digits.indices)) ?? .max
+    return Int(sourceText(digits.indices)) ?? .max
   }
 
   /// Parses the operands of a possible repetition operator. A flag group yields none, and `\Q...\E`
   /// yields one per character.
-  private mutating func atoms() throws(PatternError) -> [CountedExpression] {
-    if next == "(" { return try group().map { [$0] } ?? [] }
+  private mutating func parseAtoms() throws(PatternError) -> [CountedExpression] {
+    if next == "(" { return try parseGroup().map { [$0] } ?? [] }
     if consume("\\Q") {
       var quoted: [CountedExpression] = []
       while !consume("\\E"), let scalar = consume() {
-        quoted.append(CountedExpression(expression: literal(scalar.value)))
+        quoted.append(CountedExpression(expression: makeLiteral(scalar.value)))
       }
       return quoted
     }
@@ -153,15 +153,15 @@ struct PatternParser {
     for (text, assertion) in assertions where consume(text) {
       return [CountedExpression(expression: .assertion(assertion))]
     }
-    return [CountedExpression(expression: try character())]
+    return [CountedExpression(expression: try parseCharacter())]
   }
 
-  private mutating func group() throws(PatternError) -> CountedExpression? {
+  private mutating func parseGroup() throws(PatternError) -> CountedExpression? {
     let (start, outer) = (position, flags)
     position += 1
     let group = groupNames.count
     if consume("?P<") || consume("?<") {
-      groupNames.append(try captureName(from: start))
+      groupNames.append(try parseCaptureName(from: start))
     } else if !consume("?") {
       groupNames.append("")
     } else if try !readFlags(from: start) {
@@ -169,23 +169,23 @@ struct PatternParser {
     }
     let captures = isCapturing && groupNames.count > group
     depth += 1
-    guard depth <= Self.depthMax else { throw failure(.depth, from: 0, to: scalars.count) }
-    var body = try choice()
-    guard consume(")") else { throw failure(.missingParenthesis, from: 0, to: scalars.count) }
+    guard depth <= Self.depthMax else { throw makeError(.depth, from: 0, to: scalars.count) }
+    var body = try parseAlternation()
+    guard consume(")") else { throw makeError(.missingParenthesis, from: 0, to: scalars.count) }
     depth -= 1
     flags = outer
     if captures { body.expression = .capture(body.expression, group: group) }
     return body
   }
 
-  private mutating func captureName(from start: Int) throws(PatternError) -> String {
+  private mutating func parseCaptureName(from start: Int) throws(PatternError) -> String {
     let name = scalars[position...].prefix { $0 != ">" }
     position += name.count
     let isWord = name.allSatisfy { scalar in
       CharacterClass.word.contains { $0.contains(scalar.value) }
     }
-    guard consume(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
-    return text(name.indices)
+    guard consume(">"), !name.isEmpty, isWord else { throw makeError(.namedCapture, from: start) }
+    return sourceText(name.indices)
   }
 
   /// Parses flags and returns whether a group follows them, as in `(?i:a)`.
@@ -199,10 +199,10 @@ struct PatternParser {
       case "U": flags.isLazy = isOn
       case "-" where isOn: isOn = false
       case ":" where isComplete, ")" where isComplete: return scalar == ":"
-      default: throw failure(.perlSyntax, from: start)
+      default: throw makeError(.perlSyntax, from: start)
       }
       isComplete = scalar != "-"
     }
-    throw failure(.perlSyntax, from: start)
+    throw makeError(.perlSyntax, from: start)
   }
 }

@@ -29,7 +29,7 @@ enum Assertion: Sendable {
   /// Nil represents the start or end of the text. Bytes suffice, because all assertions inspect
   /// only ASCII.
   func holds(between before: UInt8?, and after: UInt8?) -> Bool {
-    func isWord(_ byte: UInt8?) -> Bool {
+    func isWordCharacter(_ byte: UInt8?) -> Bool {
       byte.map { byte in CharacterClass.word.contains { $0.contains(UInt32(byte)) } } ?? false
     }
     return switch self {
@@ -37,8 +37,8 @@ enum Assertion: Sendable {
     case .textEnd: after == nil
     case .lineStart: before == nil || before == UInt8(ascii: "\n")
     case .lineEnd: after == nil || after == UInt8(ascii: "\n")
-    case .wordBoundary: isWord(before) != isWord(after)
-    case .noWordBoundary: isWord(before) == isWord(after)
+    case .wordBoundary: isWordCharacter(before) != isWordCharacter(after)
+    case .noWordBoundary: isWordCharacter(before) == isWordCharacter(after)
     }
   }
 }

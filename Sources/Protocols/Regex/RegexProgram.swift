@@ -15,11 +15,11 @@ struct RegexProgram: Sendable {
 
   private static let sizeMax = 100_000
 
-  private struct TooLarge: Error {}
+  private struct TooLargeError: Error {}
 
   init(_ expression: RegexExpression, of text: String) throws(PatternError) {
-    do throws(TooLarge) {
-      try add(expression)
+    do throws(TooLargeError) {
+      try compile(expression)
     } catch {
       throw PatternError(kind: .size, part: text)
     }
@@ -32,7 +32,7 @@ struct RegexProgram: Sendable {
 
   private var end: Int { instructions.count }
 
-  private mutating func add(_ expression: RegexExpression) throws(TooLarge) {
+  private mutating func compile(_ expression: RegexExpression) throws(TooLargeError) {
     switch expression {
     case .character(let set): instructions.append(.consume(set))
     case .assertion(let assertion): instructions.append(.check(assertion))
@@ -40,54 +40,54 @@ struct RegexProgram: Sendable {
       // An empty sequence still emits an instruction, so that the size limit bounds the work of
       // repeating it.
       if parts.isEmpty { instructions.append(.jump(end + 1)) }
-      for part in parts { try add(part) }
+      for part in parts { try compile(part) }
     case .choice(let options):
       var exits: [Int] = []
       for option in options.dropLast() {
-        let fork = reserve()
-        try add(option)
-        exits.append(reserve())
+        let fork = appendPlaceholder()
+        try compile(option)
+        exits.append(appendPlaceholder())
         instructions[fork] = .fork(fork + 1, end)
       }
-      try add(options[options.count - 1])
+      try compile(options[options.count - 1])
       for exit in exits { instructions[exit] = .jump(end) }
     case .repetition(let body, let minCount, let maxCount, let isLazy):
-      try add(body, minCount: minCount, maxCount: maxCount, isLazy: isLazy)
+      try compileRepetition(body, minCount: minCount, maxCount: maxCount, isLazy: isLazy)
     case .capture(let body, let group):
       instructions.append(.save(slot: 2 * group))
-      try add(body)
+      try compile(body)
       instructions.append(.save(slot: 2 * group + 1))
     }
-    guard end <= Self.sizeMax else { throw TooLarge() }
+    guard end <= Self.sizeMax else { throw TooLargeError() }
   }
 
-  private mutating func add(_ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool)
-    throws(TooLarge)
+  private mutating func compileRepetition(_ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool)
+    throws(TooLargeError)
   {
-    func fork(again: Int, done: Int) -> Instruction {
+    func makeFork(again: Int, done: Int) -> Instruction {
       isLazy ? .fork(done, again) : .fork(again, done)
     }
-    for _ in 0..<(maxCount == nil ? max(0, minCount - 1) : minCount) { try add(body) }
+    for _ in 0..<(maxCount == nil ? max(0, minCount - 1) : minCount) { try compile(body) }
     var optional: [Int] = []
     if let maxCount {
       if maxCount == 0 { instructions.append(.jump(end + 1)) }
       for _ in minCount..<maxCount {
-        optional.append(reserve())
-        try add(body)
+        optional.append(appendPlaceholder())
+        try compile(body)
       }
     } else {
-      if minCount == 0 { optional.append(reserve()) }
+      if minCount == 0 { optional.append(appendPlaceholder()) }
       let start = end
-      try add(body)
+      try compile(body)
       // As in RE2, `x*` is compiled as `(x+)?` if x can be empty, which preserves match priority.
       let loops = minCount == 0 && !body.mayBeEmpty
-      instructions.append(loops ? .jump(start - 1) : fork(again: start, done: end + 1))
+      instructions.append(loops ? .jump(start - 1) : makeFork(again: start, done: end + 1))
     }
-    for forkIndex in optional { instructions[forkIndex] = fork(again: forkIndex + 1, done: end) }
+    for forkIndex in optional { instructions[forkIndex] = makeFork(again: forkIndex + 1, done: end) }
   }
 
   /// Appends a placeholder for an instruction whose target is not known yet, and returns its index.
-  private mutating func reserve() -> Int {
+  private mutating func appendPlaceholder() -> Int {
     instructions.append(.jump(0))
     return end - 1
   }

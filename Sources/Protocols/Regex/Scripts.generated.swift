@@ -2,7 +2,7 @@
 // (https://www.unicode.org/license.txt).
 // swift-format-ignore-file
 
-extension Scripts {
+extension UnicodeScripts {
   /// Each script's name is followed by its ranges of scalars, in hexadecimal.
   static let text = """
     Adlam 1e900-1e94b 1e950-1e959 1e95e-1e95f Ahom 11700-1171a 1171d-1172b 11730-11746

@@ -1,7 +1,7 @@
 import Base
 
 /// The scalar ranges of the Unicode scripts, such as `Greek` and `Han` (UAX #24).
-enum Scripts {
+enum UnicodeScripts {
   static let ranges: [String: CharacterClass.Ranges] = {
     var ranges: [String: CharacterClass.Ranges] = [:]
     var name = ""

@@ -55,11 +55,11 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     events.append(event)
     guard !isStepScheduled else { return }
     isStepScheduled = true
-    loop.atIterationEnd { [self] in step() }
+    loop.atIterationEnd { [self] in stepCore() }
   }
 
   /// Schedules a tick at `due`, unless an earlier tick is already scheduled.
-  public func wake(at due: Instant) {
+  public func scheduleTick(at due: Instant) {
     loop.preconditionOnLoop()
     guard !isClosed else { return }
     if let timer {
@@ -83,7 +83,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
   }
 
   @inlinable
-  func step() {
+  func stepCore() {
     isStepScheduled = false
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")
@@ -104,8 +104,8 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     if effects.isEmpty { swap(&stepEffects, &effects) }
   }
 
-  @usableFromInline var moment: Moment {
-    Moment(instant: Machine.now(), wall: Machine.wallTime())
+  @usableFromInline var moment: ClockReading {
+    ClockReading(instant: Machine.now(), wall: Machine.wallTime())
   }
 
   @usableFromInline

@@ -15,14 +15,14 @@ public final class DirectoryWatchSource: EventSource {
   private static let pollingInterval = Duration.milliseconds(500)
 
   /// Identifies a watched directory.
-  public enum Token: Hashable, Sendable {
-    case watched(DirectoryWatch.Token)
+  public enum WatchToken: Hashable, Sendable {
+    case watched(DirectoryWatch.WatchID)
     case polled(directory: String)
   }
 
   public struct Change: Hashable, Sendable {
     /// The changed directory, or nil if anything may have changed.
-    public let directory: Token?
+    public let directory: WatchToken?
     public let name: String
   }
 
@@ -42,7 +42,7 @@ public final class DirectoryWatchSource: EventSource {
     if let descriptor {
       try loop.register(descriptor, .readable, self)
     } else {
-      poll()
+      startPolling()
     }
   }
 
@@ -50,7 +50,7 @@ public final class DirectoryWatchSource: EventSource {
   /// exhausted.
   public var isPolling: Bool { polling != nil }
 
-  private func poll() {
+  private func startPolling() {
     guard polling == nil else { return }
     polling = loop.scheduleRepeating(every: Self.pollingInterval) { [self] in
       handler([Change(directory: nil, name: "")])
@@ -59,18 +59,18 @@ public final class DirectoryWatchSource: EventSource {
 
   /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
   /// file creation is reported too.
-  public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
+  public func addWatch(_ directory: String, writes: Bool = false) throws(Errno) -> WatchToken {
     do throws(Errno) {
       if let token = try watch?.add(directory, writes: writes) { return .watched(token) }
     } catch {
       // inotify_add_watch(2) returns this error if the user has no watches left.
       guard error == .noSpace else { throw error }
-      poll()
+      startPolling()
     }
     return .polled(directory: directory)
   }
 
-  public func remove(_ token: Token) throws(Errno) {
+  public func removeWatch(_ token: WatchToken) throws(Errno) {
     if case .watched(let token) = token { try watch?.remove(token) }
   }
 
@@ -80,10 +80,10 @@ public final class DirectoryWatchSource: EventSource {
     if let descriptor { loop.deregister(descriptor) }
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     do throws(Errno) {
       let changes = try watch?.readChanges() ?? []
-      handler(changes.map { Change(directory: $0.directory.map(Token.watched), name: $0.name) })
+      handler(changes.map { Change(directory: $0.directory.map(WatchToken.watched), name: $0.name) })
     } catch {
       preconditionFailure("inotify: \(error)")
     }

@@ -8,7 +8,7 @@ struct DiskDirectory: ~Copyable {
   private var openFiles: [FilePath: OpenFile] = [:]
   private var useCount: UInt64 = 0
 
-  private enum Bounds {
+  private enum CacheLimits {
     static let openFiles = 64
   }
 
@@ -57,7 +57,7 @@ struct DiskDirectory: ~Copyable {
     } catch .notFound {
       return []
     } catch {
-      throw DiskDirectory.translate(error, directory ?? ".")
+      throw DiskDirectory.diskError(error, directory ?? ".")
     }
   }
 
@@ -66,7 +66,7 @@ struct DiskDirectory: ~Copyable {
     do {
       return try file.descriptor.status().size
     } catch {
-      throw DiskDirectory.translate(error, path)
+      throw DiskDirectory.diskError(error, path)
     }
   }
 
@@ -75,7 +75,7 @@ struct DiskDirectory: ~Copyable {
     do {
       return try file.descriptor.read(count, at: offset)
     } catch {
-      throw DiskDirectory.translate(error, path)
+      throw DiskDirectory.diskError(error, path)
     }
   }
 
@@ -88,7 +88,7 @@ struct DiskDirectory: ~Copyable {
       } catch .exists {
         continue
       } catch {
-        throw DiskDirectory.translate(error, path)
+        throw DiskDirectory.diskError(error, path)
       }
     }
   }
@@ -109,7 +109,7 @@ struct DiskDirectory: ~Copyable {
       if size > 0 { try descriptor.syncData() }
       cache(OpenFile(descriptor), as: path)
     } catch {
-      throw DiskDirectory.translate(error, path)
+      throw DiskDirectory.diskError(error, path)
     }
   }
 
@@ -131,12 +131,12 @@ struct DiskDirectory: ~Copyable {
       cache(file, as: path)
       return file
     } catch {
-      throw DiskDirectory.translate(error, path)
+      throw DiskDirectory.diskError(error, path)
     }
   }
 
   private mutating func cache(_ file: OpenFile, as path: FilePath) {
-    if openFiles.count >= Bounds.openFiles,
+    if openFiles.count >= CacheLimits.openFiles,
       let oldest = openFiles.min(by: { $0.value.lastUse < $1.value.lastUse })
     {
       openFiles[oldest.key] = nil
@@ -152,11 +152,11 @@ struct DiskDirectory: ~Copyable {
     do {
       try body()
     } catch {
-      throw DiskDirectory.translate(error, path)
+      throw DiskDirectory.diskError(error, path)
     }
   }
 
-  private static func translate(_ error: Errno, _ path: FilePath) -> DiskError {
+  private static func diskError(_ error: Errno, _ path: FilePath) -> DiskError {
     switch error {
     case .noSpace, .quotaExceeded: .noSpace(path)
     case .notFound: .notFound(path)

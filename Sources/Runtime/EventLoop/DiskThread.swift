@@ -34,7 +34,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     self.completion = LoopBound(completion, on: loop)
     directory = Mutex(try DiskDirectory(root: root))
     available = try EventDescriptor(blocking: true)
-    try Thread.start(name: "disk") { [self] in serve() }
+    try Thread.start(name: "disk") { [self] in runSubmissionLoop() }
   }
 
   /// Stops the thread after the pending submissions, whose completions are still delivered.
@@ -53,16 +53,16 @@ public final class DiskThread: Disk, @unchecked Sendable {
     if mustWake { available.signal() }
   }
 
-  private func serve() {
+  private func runSubmissionLoop() {
     while true {
-      available.consume()
+      available.resetCounter()
       let (submissions, isClosed) = queue.withLock { queue in
         var batch: [Submission] = []
         swap(&batch, &queue.waiting)
         return (batch, queue.isClosed)
       }
       for submission in submissions {
-        let error = outcome(of: submission.operations)
+        let error = performReturningError(of: submission.operations)
         let token = submission.token
         loop.submit { [self] in completion.value(token, error) }
       }
@@ -70,7 +70,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     }
   }
 
-  private func outcome(of operations: [DiskOperation]) -> DiskError? {
+  private func performReturningError(of operations: [DiskOperation]) -> DiskError? {
     do throws(DiskError) {
       try perform(operations)
       return nil
@@ -80,7 +80,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func perform(_ operations: [DiskOperation]) throws(DiskError) {
-    try locked { (directory: inout DiskDirectory) throws(DiskError) in
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
       for operation in operations {
         guard case .write = operation else {
           try directory.perform(operation)
@@ -99,20 +99,20 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {
-    try locked { (directory: inout DiskDirectory) throws(DiskError) in try directory.list(path) }
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in try directory.list(path) }
   }
 
   public func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try locked { (directory: inout DiskDirectory) throws(DiskError) in try directory.size(file) }
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in try directory.size(file) }
   }
 
   public func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try locked { (directory: inout DiskDirectory) throws(DiskError) in
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
       try directory.read(file, offset: offset, count: count)
     }
   }
 
-  private func locked<Value: Sendable>(
+  private func withLockedDirectory<Value: Sendable>(
     _ body: (inout DiskDirectory) throws(DiskError) -> Value
   ) throws(DiskError) -> Value {
     let result: Result<Value, DiskError> = directory.withLock { directory in

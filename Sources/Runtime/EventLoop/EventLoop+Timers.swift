@@ -25,7 +25,7 @@ struct TimerQueue {
     /// The number of the timer in this slot, or 0 if the slot is free.
     var number: UInt64
     var deadline: Instant
-    var body: LoopWork?
+    var body: ClosureBox?
   }
 
   private var heap = Heap<Entry>()
@@ -38,7 +38,7 @@ struct TimerQueue {
   var entryCount: Int { heap.count }
 
   mutating func add(_ deadline: Instant, _ body: @escaping () -> Void) -> LoopTimer {
-    let slot = Slot(number: nextNumber, deadline: deadline, body: LoopWork(run: body))
+    let slot = Slot(number: nextNumber, deadline: deadline, body: ClosureBox(run: body))
     nextNumber += 1
     let timer: LoopTimer
     if let freeSlot = freeSlots.popLast() {
@@ -56,13 +56,13 @@ struct TimerQueue {
     guard isScheduled(timer) else { return false }
     _ = releaseSlot(timer)
     // Cancelled entries stay in the heap. Rebuild it when most entries are cancelled.
-    if heap.count > 64 && heap.count > 4 * count { rebuild() }
+    if heap.count > 64 && heap.count > 4 * count { rebuildHeap() }
     return true
   }
 
   private func isScheduled(_ timer: LoopTimer) -> Bool { slots[timer.slot].number == timer.number }
 
-  private mutating func releaseSlot(_ timer: LoopTimer) -> LoopWork? {
+  private mutating func releaseSlot(_ timer: LoopTimer) -> ClosureBox? {
     let body = slots[timer.slot].body
     slots[timer.slot].number = 0
     slots[timer.slot].body = nil
@@ -81,14 +81,14 @@ struct TimerQueue {
     }
   }
 
-  mutating func popDue(_ now: Instant) -> LoopWork? {
+  mutating func popDue(_ now: Instant) -> ClosureBox? {
     guard let deadline = nextDeadline, deadline <= now, let entry = heap.popFirst() else {
       return nil
     }
     return releaseSlot(entry.timer)
   }
 
-  private mutating func rebuild() {
+  private mutating func rebuildHeap() {
     var fresh = Heap<Entry>()
     for (freeSlot, slot) in slots.enumerated() where slot.number != 0 {
       let timer = LoopTimer(number: slot.number, slot: freeSlot)

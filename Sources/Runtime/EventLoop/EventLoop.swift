@@ -4,12 +4,12 @@ internal import Synchronization
 
 /// The owner of a descriptor, notified of its readiness on the loop's thread.
 public protocol EventSource: AnyObject {
-  func ready(_ readiness: Epoll.Readiness)
+  func handleReadiness(_ readiness: Epoll.Readiness)
 }
 
 /// Wraps a closure. Stored directly in an array or an optional, it would be wrapped in a second
 /// closure.
-struct LoopWork {
+struct ClosureBox {
   let run: () -> Void
 }
 
@@ -25,7 +25,7 @@ struct LoopWork {
   // Safety: `owner` and `mailbox` are thread-safe. The rest is accessed only on the loop's thread,
   // which every method checks.
   private let owner: Atomic<UInt64>
-  private let mailbox = Mutex(Mailbox())
+  private let mailbox = Mutex(CrossThreadQueue())
   private let waker: EventDescriptor
 
   private var epoll: Epoll
@@ -36,8 +36,8 @@ struct LoopWork {
   var timers = TimerQueue()
   private var localWork: [Work] = []
   private var runningWork: [Work] = []
-  private var iterationEndHooks: [LoopWork] = []
-  private var iterationEndWork: [LoopWork] = []
+  private var iterationEndHooks: [ClosureBox] = []
+  private var iterationEndWork: [ClosureBox] = []
   private var isStopping = false
 
   /// The monotonic time at the start of this iteration. Cheap to read, but up to one iteration old.
@@ -52,7 +52,7 @@ struct LoopWork {
     case job(UnownedJob)
   }
 
-  private struct Mailbox: Sendable {
+  private struct CrossThreadQueue: Sendable {
     // Safety: a closure enters as `sending` or `@Sendable` and leaves on the loop's thread, once.
     nonisolated(unsafe) var work: [Work] = []
     var isWoken = false
@@ -63,7 +63,7 @@ struct LoopWork {
     let generation: UInt32
   }
 
-  private enum Bounds {
+  private enum IterationLimits {
     static let readBytes = 64 << 10
     /// The maximum rounds of work submitted by other work before descriptors are polled again.
     static let roundsPerIteration = 16
@@ -74,7 +74,7 @@ struct LoopWork {
     waker = try EventDescriptor(blocking: false)
     epoll = try Epoll()
     now = Machine.now()
-    unsafe readBuffer = .allocate(byteCount: Bounds.readBytes, alignment: 64)
+    unsafe readBuffer = .allocate(byteCount: IterationLimits.readBytes, alignment: 64)
     // Each signal is an edge, so no system call has to reset the 64-bit counter.
     try epoll.add(waker.rawValue, [.readable, .edgeTriggered], data: UInt64.max)
   }
@@ -159,9 +159,9 @@ struct LoopWork {
       preconditionFailure("epoll_wait: \(error)")
     }
     now = Machine.now()
-    for event in ready { dispatch(event.data, event.readiness) }
+    for event in ready { dispatchReadiness(event.data, event.readiness) }
     runTimers()
-    runSubmitted()
+    runSubmittedWork()
     // Hooks may add end-of-iteration work, such as flushing a connection.
     for hook in iterationEndHooks { hook.run() }
     runIterationEndWork()
@@ -180,7 +180,7 @@ struct LoopWork {
     iterationEndWork.removeAll(keepingCapacity: true)
   }
 
-  private func dispatch(_ data: UInt64, _ readiness: Epoll.Readiness) {
+  private func dispatchReadiness(_ data: UInt64, _ readiness: Epoll.Readiness) {
     if data == UInt64.max { return }
     let number = Int(truncatingIfNeeded: data & 0xFFFF_FFFF)
     // An earlier source in this iteration may have closed this descriptor, and its number may have
@@ -188,7 +188,7 @@ struct LoopWork {
     guard number < registrations.count, let registration = registrations[number],
       registration.generation == UInt32(truncatingIfNeeded: data >> 32)
     else { return }
-    registration.source.ready(readiness)
+    registration.source.handleReadiness(readiness)
   }
 
   private func waitMilliseconds() -> Int32 {
@@ -204,9 +204,9 @@ struct LoopWork {
     while let body = timers.popDue(now) { body.run() }
   }
 
-  private func runSubmitted() {
-    for _ in 0..<Bounds.roundsPerIteration {
-      drainMailbox()
+  private func runSubmittedWork() {
+    for _ in 0..<IterationLimits.roundsPerIteration {
+      drainCrossThreadQueue()
       if localWork.isEmpty { return }
       swap(&localWork, &runningWork)
       for work in runningWork {
@@ -221,7 +221,7 @@ struct LoopWork {
     }
   }
 
-  private func drainMailbox() {
+  private func drainCrossThreadQueue() {
     // Safety: the drained work now belongs to this thread alone.
     nonisolated(unsafe) var drained: [Work] = []
     mailbox.withLock { box in
@@ -246,7 +246,7 @@ struct LoopWork {
     registrations[Int(number)] = Registration(source: source, generation: generation)
   }
 
-  public func update(_ number: Int32, _ interest: Epoll.Readiness) {
+  public func updateInterest(_ number: Int32, _ interest: Epoll.Readiness) {
     preconditionOnLoop()
     guard let registration = registrations[Int(number)] else {
       preconditionFailure("descriptor \(number) is not registered")
@@ -277,12 +277,12 @@ struct LoopWork {
   /// `atIterationEnd` work.
   public func onEveryIterationEnd(_ hook: @escaping () -> Void) {
     preconditionOnLoop()
-    iterationEndHooks.append(LoopWork(run: hook))
+    iterationEndHooks.append(ClosureBox(run: hook))
   }
 
   /// Runs `work` once, at the end of this iteration. Work that it adds runs in the same iteration.
   public func atIterationEnd(_ work: @escaping () -> Void) {
     preconditionOnLoop()
-    iterationEndWork.append(LoopWork(run: work))
+    iterationEndWork.append(ClosureBox(run: work))
   }
 }

@@ -92,7 +92,7 @@ public struct Logger: Sendable {
     guard level >= minimum else { return }
     if let handler { return handler(level, message(), fields().map { ($0, $1.description) }) }
     let time = CivilTime(Machine.wallTime())
-    sink(Logger.line(time, level, component, message(), fields()))
+    sink(Logger.formatLine(time, level, component, message(), fields()))
   }
 
   /// Logs a message whose fields are `[name, value]` pairs, as in the log events of pure
@@ -102,35 +102,35 @@ public struct Logger: Sendable {
     precondition(pairs.allSatisfy { $0.count == 2 }, "a field is a name and a value")
     if let handler { return handler(level, message, pairs.map { ($0[0], $0[1]) }) }
     let time = CivilTime(Machine.wallTime())
-    var line = Logger.line(time, level, component, message, [:])
-    for pair in pairs { Logger.append(pair[0], pair[1], to: &line) }
+    var line = Logger.formatLine(time, level, component, message, [:])
+    for pair in pairs { Logger.appendField(pair[0], pair[1], to: &line) }
     sink(line)
   }
 
-  static func line(
+  static func formatLine(
     _ time: CivilTime, _ level: LogLevel, _ component: String, _ message: String, _ fields: Fields
   ) -> String {
     var line = "\(time) \(level.name.uppercased()) \(component) "
-    append(message, to: &line)
-    for (name, value) in fields { append(name, value.description, to: &line) }
+    appendEscaped(message, to: &line)
+    for (name, value) in fields { appendField(name, value.description, to: &line) }
     return line
   }
 
-  private static func append(_ name: String, _ text: String, to line: inout String) {
+  private static func appendField(_ name: String, _ text: String, to line: inout String) {
     line += " \(name)="
     let isPlain = !text.isEmpty && text.utf8.allSatisfy { $0 > 32 && $0 != 34 && $0 != 61 }
     if isPlain {
-      append(text, to: &line)
+      appendEscaped(text, to: &line)
     } else {
       line += "\""
-      append(text, to: &line, quoted: true)
+      appendEscaped(text, to: &line, quoted: true)
       line += "\""
     }
   }
 
   /// Escapes the text, so that untrusted input cannot forge log lines or terminal control
   /// sequences.
-  private static func append(_ text: String, to line: inout String, quoted: Bool = false) {
+  private static func appendEscaped(_ text: String, to line: inout String, quoted: Bool = false) {
     for scalar in text.unicodeScalars {
       switch scalar {
       case "\n": line += "\\n"

@@ -94,25 +94,25 @@ public final class MetricsRegistry: Sendable {
     }
   }
 
-  private struct Family: Sendable {
+  private struct MetricFamily: Sendable {
     let help: String
     let type: String
     var samples: [(labels: String, value: Value)] = []
   }
 
-  private let families = Mutex<[String: Family]>([:])
+  private let families = Mutex<[String: MetricFamily]>([:])
 
   public init() {}
 
   public func counter(_ name: String, help: String, labels: Labels = [:]) -> Counter {
-    guard case .counter(let counter) = add(name, help, labels, .counter(Counter())) else {
+    guard case .counter(let counter) = findOrRegister(name, help, labels, .counter(Counter())) else {
       preconditionFailure("\(name) is computed")
     }
     return counter
   }
 
   public func gauge(_ name: String, help: String, labels: Labels = [:]) -> Gauge {
-    guard case .gauge(let gauge) = add(name, help, labels, .gauge(Gauge())) else {
+    guard case .gauge(let gauge) = findOrRegister(name, help, labels, .gauge(Gauge())) else {
       preconditionFailure("\(name) is computed")
     }
     return gauge
@@ -121,7 +121,7 @@ public final class MetricsRegistry: Sendable {
   public func histogram(
     _ name: String, help: String, labels: Labels = [:], bounds: [Double] = Histogram.secondsBounds
   ) -> Histogram {
-    let value = add(name, help, labels, .histogram(Histogram(bounds: bounds)))
+    let value = findOrRegister(name, help, labels, .histogram(Histogram(bounds: bounds)))
     guard case .histogram(let histogram) = value else {
       preconditionFailure("\(name) has one type")
     }
@@ -129,34 +129,34 @@ public final class MetricsRegistry: Sendable {
   }
 
   /// Registers a gauge whose value is computed at render time.
-  public func computedGauge(
+  public func addComputedGauge(
     _ name: String, help: String, labels: Labels = [:], _ value: @escaping @Sendable () -> Double
   ) {
-    add(name, help, labels, .computedGauge(value))
+    findOrRegister(name, help, labels, .computedGauge(value))
   }
 
-  public func computedCounter(
+  public func addComputedCounter(
     _ name: String, help: String, labels: Labels = [:], _ value: @escaping @Sendable () -> Double
   ) {
-    add(name, help, labels, .computedCounter(value))
+    findOrRegister(name, help, labels, .computedCounter(value))
   }
 
   /// Registers the standard Prometheus process metrics for CPU, memory, descriptors and start time.
   public func addProcessMetrics() {
-    computedCounter(
+    addComputedCounter(
       "process_cpu_seconds_total", help: "Total user and system CPU time spent in seconds."
     ) { Double(Machine.processCPUTime().nanoseconds) / 1e9 }
-    computedGauge("process_resident_memory_bytes", help: "Resident memory size in bytes.") {
+    addComputedGauge("process_resident_memory_bytes", help: "Resident memory size in bytes.") {
       (try? Double(ProcessStatus.read(pid: Machine.processID)?.residentBytes ?? 0)) ?? .nan
     }
-    computedGauge("process_open_fds", help: "Number of open file descriptors.") {
+    addComputedGauge("process_open_fds", help: "Number of open file descriptors.") {
       (try? Double(Files.list("/proc/self/fd").count)) ?? .nan
     }
-    computedGauge("process_max_fds", help: "Maximum number of open file descriptors.") {
+    addComputedGauge("process_max_fds", help: "Maximum number of open file descriptors.") {
       (try? Double(Machine.openFilesLimit().soft)) ?? .nan
     }
     let start = Double(Machine.wallTime().milliseconds) / 1000
-    computedGauge(
+    addComputedGauge(
       "process_start_time_seconds",
       help: "Start time of the process since unix epoch in seconds."
     ) { start }
@@ -164,11 +164,11 @@ public final class MetricsRegistry: Sendable {
 
   /// Returns the existing metric with this name and these labels, or registers and returns `value`.
   @discardableResult
-  private func add(_ name: String, _ help: String, _ labels: Labels, _ value: Value) -> Value {
-    let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escape($0.value))\"" }
+  private func findOrRegister(_ name: String, _ help: String, _ labels: Labels, _ value: Value) -> Value {
+    let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escapeLabelValue($0.value))\"" }
       .joined(separator: ",")
     return families.withLock { families in
-      var family = families[name] ?? Family(help: help, type: value.type)
+      var family = families[name] ?? MetricFamily(help: help, type: value.type)
       precondition(family.type == value.type, "\(name) has one type")
       if let known = family.samples.first(where: { $0.labels == text }) { return known.value }
       family.samples.append((text, value))
@@ -197,33 +197,33 @@ public final class MetricsRegistry: Sendable {
     let braces = labels.isEmpty ? "" : "{\(labels)}"
     switch value {
     case .counter(let counter): text += "\(name)\(braces) \(counter.value)\n"
-    case .gauge(let gauge): text += "\(name)\(braces) \(number(gauge.value))\n"
+    case .gauge(let gauge): text += "\(name)\(braces) \(formatNumber(gauge.value))\n"
     case .computedGauge(let compute), .computedCounter(let compute):
-      text += "\(name)\(braces) \(number(compute()))\n"
+      text += "\(name)\(braces) \(formatNumber(compute()))\n"
     case .histogram(let histogram):
       let state = histogram.snapshot
       let prefix = labels.isEmpty ? "" : labels + ","
       var total: UInt64 = 0
       for (bound, count) in zip(histogram.bounds, state.counts) {
         total += count
-        text += "\(name)_bucket{\(prefix)le=\"\(number(bound))\"} \(total)\n"
+        text += "\(name)_bucket{\(prefix)le=\"\(formatNumber(bound))\"} \(total)\n"
       }
       total += state.counts.last ?? 0
       text += "\(name)_bucket{\(prefix)le=\"+Inf\"} \(total)\n"
-      text += "\(name)_sum\(braces) \(number(state.sum))\n"
+      text += "\(name)_sum\(braces) \(formatNumber(state.sum))\n"
       text += "\(name)_count\(braces) \(total)\n"
     }
   }
 
   /// Formats a number as Go does: integers without a fraction, `NaN`, `+Inf`.
-  private static func number(_ value: Double) -> String {
+  private static func formatNumber(_ value: Double) -> String {
     if value.isNaN { return "NaN" }
     if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }
     if let integer = Int64(exactly: value), abs(value) < 1e15 { return String(integer) }
     return value.description
   }
 
-  private static func escape(_ text: String) -> String {
+  private static func escapeLabelValue(_ text: String) -> String {
     text.reduce(into: "") { escaped, character in
       switch character {
       case "\\": escaped += "\\\\"

@@ -21,7 +21,7 @@ public struct PeerProgressMonitor: Hashable, Sendable {
       self.unsentCount = unsentCount
     }
 
-    init(acceptedByKernel: UInt64, _ queue: OutputQueue) {
+    init(acceptedByKernel: UInt64, _ queue: OutputQueueSize) {
       // The stream's end counts as a byte in the kernel's queue.
       let unacknowledged = min(acceptedByKernel, UInt64(queue.unacknowledged))
       acknowledgedCount = acceptedByKernel - unacknowledged

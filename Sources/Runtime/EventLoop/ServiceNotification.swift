@@ -2,7 +2,7 @@ internal import Glibc
 internal import Linux
 
 /// The readiness notification for a systemd unit of `Type=notify`; see sd_notify(3).
-public struct ServiceNotification {
+public struct SystemdNotifier {
   /// Nil once the notification is sent, or if systemd expects none.
   private var socketPath = Machine.environmentValue("NOTIFY_SOCKET")
 

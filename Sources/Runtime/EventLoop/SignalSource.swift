@@ -22,9 +22,9 @@ public final class SignalSource: EventSource {
     loop.deregister(descriptor.rawValue)
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     do {
-      while let signal = try descriptor.next() { handler(signal) }
+      while let signal = try descriptor.readSignal() { handler(signal) }
     } catch {
       preconditionFailure("signalfd: \(error)")
     }
@@ -60,7 +60,7 @@ public final class ProcessWatcher: EventSource {
     isRegistered = false
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     cancel()
     handler()
   }
@@ -92,15 +92,15 @@ public final class ReadSource: EventSource {
     isRegistered = false
   }
 
-  public func ready(_ readiness: Epoll.Readiness) { _ = read() }
+  public func handleReadiness(_ readiness: Epoll.Readiness) { _ = readOnce() }
 
   /// Reads up to the capacity of a pipe, without waiting for the loop.
   public func readAvailable() {
-    for _ in 0..<5 where isRegistered { guard read() else { return } }
+    for _ in 0..<5 where isRegistered { guard readOnce() else { return } }
   }
 
   /// Returns false if nothing could be read.
-  private func read() -> Bool {
+  private func readOnce() -> Bool {
     do {
       let bytes = try descriptor.read(16384)
       if bytes.isEmpty { cancel() }

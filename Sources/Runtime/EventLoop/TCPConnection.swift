@@ -91,7 +91,7 @@ public final class TCPConnection: EventSource {
     case notRequested, requested, sent
   }
 
-  private enum Bounds {
+  private enum ConnectionLimits {
     /// The maximum reads per loop iteration, so that a fast sender cannot starve others.
     static let readsPerIteration = 4
     /// How long to wait for a silent peer to close after it has received all output.
@@ -140,7 +140,7 @@ public final class TCPConnection: EventSource {
     state = .connecting
     interest = .writable
     try loop.register(self.socket.rawValue, interest, self)
-    timer = loop.schedule(after: timeout) { [self] in end(.connectTimedOut) }
+    timer = loop.schedule(after: timeout) { [self] in finishClosing(.connectTimedOut) }
   }
 
   public var isOpen: Bool {
@@ -154,8 +154,8 @@ public final class TCPConnection: EventSource {
   public var unsentCount: Int { output.count }
 
   /// Queries the kernel for how much output the peer's host has acknowledged.
-  public func progress() throws(Errno) -> PeerProgressMonitor.Progress {
-    PeerProgressMonitor.Progress(acceptedByKernel: sentCount, try socket.outputQueue())
+  public func sendProgress() throws(Errno) -> PeerProgressMonitor.Progress {
+    PeerProgressMonitor.Progress(acceptedByKernel: sentCount, try socket.outputQueueSize())
   }
 
   public func localAddress() throws(Errno) -> SocketAddress { try socket.localAddress() }
@@ -177,7 +177,7 @@ public final class TCPConnection: EventSource {
     loop.preconditionOnLoop()
     guard acceptsOutput, !bytes.isEmpty else { return }
     output.append(bytes)
-    outputGrew()
+    handleOutputAppended()
   }
 
   /// Like `write(_: Bytes)`, but empties `buffer` and takes over its storage if no output is
@@ -186,7 +186,7 @@ public final class TCPConnection: EventSource {
     loop.preconditionOnLoop()
     guard acceptsOutput, !buffer.isEmpty else { return buffer.removeAll() }
     output.append(&buffer)
-    outputGrew()
+    handleOutputAppended()
   }
 
   /// Like `write(_: Bytes)`, but sends immediately without copying unless other output is pending.
@@ -197,14 +197,14 @@ public final class TCPConnection: EventSource {
       return write(bytes)
     }
     do {
-      let sent = try unsafe bytes.withUnsafeBytes(sendSome).get() ?? 0
+      let sent = try unsafe bytes.withUnsafeBytes(sendWithoutBlocking).get() ?? 0
       sentCount += UInt64(sent)
       guard sent < bytes.count else { return }
       output.append(bytes.dropFirst(sent))
       setInterest(.writable, true)
       if unsentCount > watermarks.high { setCongested(true) }
     } catch {
-      end(.failed(error))
+      finishClosing(.failed(error))
     }
   }
 
@@ -223,7 +223,7 @@ public final class TCPConnection: EventSource {
     }
   }
 
-  private func outputGrew() {
+  private func handleOutputAppended() {
     if !isCongested && unsentCount > watermarks.high { setCongested(true) }
     // While the kernel's buffer is full, the next writable event resumes the output.
     guard case .open = state, !interest.contains(.writable), !isFlushScheduled else { return }
@@ -241,21 +241,21 @@ public final class TCPConnection: EventSource {
     }
     while !output.isEmpty {
       do {
-        guard let sent = try unsafe output.withFirstChunk(sendSome).get() else { break }
+        guard let sent = try unsafe output.withFirstChunk(sendWithoutBlocking).get() else { break }
         output.consume(sent)
         sentCount += UInt64(sent)
       } catch {
-        return end(.failed(error))
+        return finishClosing(.failed(error))
       }
     }
     setInterest(.writable, unsentCount > 0)
     if isCongested && unsentCount <= watermarks.low { setCongested(false) }
     if case .flushing = state, unsentCount == 0 { startLinger() }
-    if shutdownState == .requested, isOpen, unsentCount == 0 { sendEnd() }
+    if shutdownState == .requested, isOpen, unsentCount == 0 { shutDownWriteSide() }
   }
 
   /// Returns how many bytes the kernel accepted, or nil if the write would block.
-  private func sendSome(_ bytes: UnsafeRawBufferPointer) -> Result<Int?, Errno> {
+  private func sendWithoutBlocking(_ bytes: UnsafeRawBufferPointer) -> Result<Int?, Errno> {
     do throws(Errno) {
       // Safety: the kernel reads the borrowed bytes during the call.
       return .success(try unsafe socket.send(bytes))
@@ -296,7 +296,7 @@ public final class TCPConnection: EventSource {
   private func setInterest(_ part: Epoll.Readiness, _ on: Bool) {
     guard interest.contains(part) != on, !isClosed else { return }
     if on { interest.insert(part) } else { interest.remove(part) }
-    loop.update(socket.rawValue, interest)
+    loop.updateInterest(socket.rawValue, interest)
   }
 
   private var isClosed: Bool {
@@ -304,20 +304,20 @@ public final class TCPConnection: EventSource {
     return false
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     if case .connecting = state { return finishConnecting() }
     if readiness.contains(.failed) {
       do {
-        try socket.pendingError()
+        try socket.throwPendingError()
       } catch {
-        return end(.failed(error))
+        return finishClosing(.failed(error))
       }
     }
     if interest.contains(.readable) && !readiness.isDisjoint(with: [.readable, .hungUp]) {
-      read()
+      readAvailableInput()
     } else if readiness.contains(.hungUp) {
       // Both directions are closed and nothing is reading, so epoll would report this forever.
-      return end(shutdownState == .sent ? .peer : .failed(.connectionReset))
+      return finishClosing(shutdownState == .sent ? .peer : .failed(.connectionReset))
     }
     if readiness.contains(.writable) { flush() }
   }
@@ -326,26 +326,26 @@ public final class TCPConnection: EventSource {
     if let timer { loop.cancel(timer) }
     timer = nil
     do {
-      try socket.pendingError()
+      try socket.throwPendingError()
     } catch {
-      return end(.failed(error))
+      return finishClosing(.failed(error))
     }
     state = .open
     interest = isReadingPaused ? [] : .readable
-    loop.update(socket.rawValue, interest)
+    loop.updateInterest(socket.rawValue, interest)
     delegate?.connected(self)
     flush()
   }
 
-  private func read() {
-    for _ in 0..<Bounds.readsPerIteration {
+  private func readAvailableInput() {
+    for _ in 0..<ConnectionLimits.readsPerIteration {
       guard interest.contains(.readable), !isClosed else { return }
       let count: Int?
       do {
         // Safety: the loop's buffer is used by one connection at a time, on the loop's thread.
         count = try unsafe socket.receive(into: loop.readBuffer)
       } catch {
-        return end(.failed(error))
+        return finishClosing(.failed(error))
       }
       guard let count else { return }
       if count == 0 { return handleEndOfInput() }
@@ -365,7 +365,7 @@ public final class TCPConnection: EventSource {
     setInterest(.readable, false)
     switch state {
     case .open: delegate?.peerClosed(self)
-    case .lingering: end(.local)
+    case .lingering: finishClosing(.local)
     case .connecting, .flushing, .closed: break
     }
   }
@@ -377,7 +377,7 @@ public final class TCPConnection: EventSource {
   public func close() {
     loop.preconditionOnLoop()
     switch state {
-    case .connecting: end(.local)
+    case .connecting: finishClosing(.local)
     case .open:
       state = .flushing
       closeMonitor = PeerProgressMonitor(at: loop.now)
@@ -390,22 +390,22 @@ public final class TCPConnection: EventSource {
 
   /// Checks once per second, from `close` until the connection is closed.
   private func scheduleCloseCheck() {
-    timer = loop.schedule(after: Bounds.closeCheckInterval) { [self] in
+    timer = loop.schedule(after: ConnectionLimits.closeCheckInterval) { [self] in
       timer = nil
-      if shouldKeepLingering() { scheduleCloseCheck() } else { end(.local) }
+      if shouldKeepLingering() { scheduleCloseCheck() } else { finishClosing(.local) }
     }
   }
 
   private func shouldKeepLingering() -> Bool {
-    guard let progress = try? self.progress() else { return false }
+    guard let progress = try? self.sendProgress() else { return false }
     let now = loop.now
     let isDelivered = progress.inFlightCount == 0 && progress.unsentCount == 0
     guard case .lingering = state, isDelivered else {
       return closeMonitor?.isPeerReading(progress, at: now) == true
     }
     if let since = deliveredAt {
-      let isSilent = closeMonitor?.isSilent(for: Bounds.linger, at: now) == true
-      return !isSilent && now - since < Bounds.lingerMax
+      let isSilent = closeMonitor?.isSilent(for: ConnectionLimits.linger, at: now) == true
+      return !isSilent && now - since < ConnectionLimits.lingerMax
     }
     deliveredAt = now
     // The peer's host has just acknowledged the last bytes.
@@ -418,25 +418,25 @@ public final class TCPConnection: EventSource {
   /// Closes immediately and discards unsent output.
   public func abort() {
     loop.preconditionOnLoop()
-    end(.local)
+    finishClosing(.local)
   }
 
   private func startLinger() {
-    guard !hasPeerClosed else { return end(.peer) }
+    guard !hasPeerClosed else { return finishClosing(.peer) }
     state = .lingering
-    if shutdownState != .sent { sendEnd() }
+    if shutdownState != .sent { shutDownWriteSide() }
   }
 
-  private func sendEnd() {
+  private func shutDownWriteSide() {
     shutdownState = .sent
     do {
       try socket.shutdownWrite()
     } catch {
-      end(.failed(error))
+      finishClosing(.failed(error))
     }
   }
 
-  private func end(_ reason: TCPCloseReason) {
+  private func finishClosing(_ reason: TCPCloseReason) {
     guard !isClosed else { return }
     let shouldDrain = drainsInputOnClose && isOpen && reason != .local
     state = .closed

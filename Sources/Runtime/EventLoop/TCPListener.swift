@@ -27,7 +27,7 @@ public final class TCPListener: EventSource {
     case peer = 2
   }
 
-  private enum Bounds {
+  private enum AcceptLimits {
     /// Descriptors reserved from clients: an eighth of the limit or this many, but at most half.
     static let reservedMin: UInt64 = 256
     /// The maximum connections accepted per loop iteration, so that a flood cannot starve others.
@@ -69,9 +69,9 @@ public final class TCPListener: EventSource {
     isRegistered = false
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     let descriptorsMax = descriptorsMax()
-    for _ in 0..<Bounds.acceptsPerIteration {
+    for _ in 0..<AcceptLimits.acceptsPerIteration {
       guard isRegistered, pause == nil else { return }
       do {
         guard let accepted = try socket.accept() else { return }
@@ -92,15 +92,15 @@ public final class TCPListener: EventSource {
   /// Reads the limit each time, since prlimit(1) can change it.
   private func descriptorsMax() -> Int32 {
     guard let limit = try? Machine.openFilesLimit().soft else { return .max }
-    let reserved = min(limit / 2, max(limit / 8, Bounds.reservedMin))
+    let reserved = min(limit / 2, max(limit / 8, AcceptLimits.reservedMin))
     return Int32(clamping: limit - reserved / 4 * priority.rawValue)
   }
 
   private func pauseAccepting() {
-    loop.update(socket.rawValue, [])
-    pause = loop.schedule(after: Bounds.pause) { [self] in
+    loop.updateInterest(socket.rawValue, [])
+    pause = loop.schedule(after: AcceptLimits.pause) { [self] in
       pause = nil
-      loop.update(socket.rawValue, .readable)
+      loop.updateInterest(socket.rawValue, .readable)
     }
   }
 }

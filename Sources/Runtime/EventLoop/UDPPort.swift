@@ -34,7 +34,7 @@ public final class UDPPort: EventSource {
     receive = nil
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     for _ in 0..<Self.datagramsPerIteration {
       guard let receive else { return }
       do {

@@ -11,7 +11,7 @@ struct UnsentOutput {
   /// The bytes that the kernel has not accepted yet.
   private(set) var count = 0
 
-  private enum Bounds {
+  private enum BufferLimits {
     /// Larger buffers are released after a burst, because there are many connections and most are
     /// idle.
     static let retainedBytes = 16 << 10
@@ -22,7 +22,7 @@ struct UnsentOutput {
   mutating func append(_ bytes: Bytes) {
     count += bytes.count
     guard bytes.count >= Limits.sharedBytesMin else { return coalesced.write(bytes) }
-    sealCoalesced()
+    moveCoalescedBytesToChunk()
     chunks.append(bytes)
   }
 
@@ -32,7 +32,7 @@ struct UnsentOutput {
     if coalesced.isEmpty {
       swap(&coalesced, &buffer)
     } else if buffer.count >= Limits.sharedBytesMin {
-      sealCoalesced()
+      moveCoalescedBytesToChunk()
       chunks.append(buffer.take())
     } else {
       coalesced.write(0..<buffer.count, of: buffer)
@@ -41,7 +41,7 @@ struct UnsentOutput {
   }
 
   /// Turns the coalesced bytes into a chunk, so that another chunk can follow.
-  private mutating func sealCoalesced() {
+  private mutating func moveCoalescedBytesToChunk() {
     if !coalesced.isEmpty { chunks.append(coalesced.take()) }
   }
 
@@ -67,10 +67,10 @@ struct UnsentOutput {
       guard sentCount == chunk.count else { return }
       _ = chunks.popFirst()
     } else if sentCount == coalesced.count {
-      coalesced.removeAll(keepingCapacity: coalesced.count <= Bounds.retainedBytes)
+      coalesced.removeAll(keepingCapacity: coalesced.count <= BufferLimits.retainedBytes)
     } else {
       // Do not append new output to a partially sent buffer.
-      return sealCoalesced()
+      return moveCoalescedBytesToChunk()
     }
     sentCount = 0
   }

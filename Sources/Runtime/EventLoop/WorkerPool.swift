@@ -45,9 +45,9 @@ public final class WorkerPool: @unchecked Sendable {
   public func runAndWait<Value: Sendable>(_ work: @escaping @Sendable () throws(Errno) -> Value)
     throws(Errno) -> Value
   {
-    let slot = try ResultSlot<Result<Value, Errno>>()
-    run { slot.fill(Result(catching: work)) }
-    return try slot.take().get()
+    let slot = try BlockingFuture<Result<Value, Errno>>()
+    run { slot.fulfill(Result(catching: work)) }
+    return try slot.waitForValue().get()
   }
 
   private func startThread() {
@@ -55,7 +55,7 @@ public final class WorkerPool: @unchecked Sendable {
       try Thread.start(name: "worker") { [self] in
         while true {
           queue.withLock { $0.idleCount += 1 }
-          available.consume()
+          available.resetCounter()
           dequeueWork()?()
         }
       }
@@ -101,14 +101,14 @@ extension EventLoop {
     for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void
   ) throws(Errno) -> Value {
     precondition(!isOnLoop, "a loop cannot wait for itself")
-    let slot = try ResultSlot<Value>()
-    submit { start(slot.fill) }
-    return slot.take()
+    let slot = try BlockingFuture<Value>()
+    submit { start(slot.fulfill) }
+    return slot.waitForValue()
   }
 }
 
 /// A value that one thread waits for and another thread provides.
-private final class ResultSlot<Value: Sendable>: Sendable {
+private final class BlockingFuture<Value: Sendable>: Sendable {
   private let value = Guarded<Value?>(nil)
   private let filled: EventDescriptor
 
@@ -116,15 +116,15 @@ private final class ResultSlot<Value: Sendable>: Sendable {
     filled = try EventDescriptor(blocking: true)
   }
 
-  func fill(_ result: Value) {
-    value.with { $0 = result }
+  func fulfill(_ result: Value) {
+    value.withLock { $0 = result }
     filled.signal()
   }
 
-  func take() -> Value {
+  func waitForValue() -> Value {
     while true {
-      if let result = value.with({ $0 }) { return result }
-      filled.consume()
+      if let result = value.withLock({ $0 }) { return result }
+      filled.resetCounter()
     }
   }
 }

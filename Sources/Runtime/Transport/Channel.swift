@@ -91,7 +91,7 @@ public class Channel {
     case connecting, handshaking, open, closing, closed
   }
 
-  private enum Bounds {
+  private enum BufferLimits {
     /// The maximum plaintext that is decrypted and delivered in one call.
     static let readBytes = 256 << 10
     /// The amount of plaintext that is encrypted without waiting for the end of the loop iteration.
@@ -194,7 +194,7 @@ public class Channel {
   public var unsentCount: Int { plaintext.count + (connection?.unsentCount ?? 0) }
 
   public var progress: PeerProgressMonitor.Progress? {
-    try? connection?.progress()
+    try? connection?.sendProgress()
   }
 
   public func setKeepAlive(idleSeconds: Int32, intervalSeconds: Int32, probes: Int32) throws(Errno)
@@ -216,7 +216,7 @@ public class Channel {
     }
     if state == .open, bytes.count >= Limits.sharedBytesMin {
       // Encrypt without copying, after the earlier output.
-      encrypt()
+      encryptPendingOutput()
       return encrypt(bytes)
     }
     plaintext.write(bytes)
@@ -230,7 +230,7 @@ public class Channel {
       connection?.send(bytes)
       return
     }
-    encrypt()
+    encryptPendingOutput()
     encrypt(bytes)
   }
 
@@ -259,16 +259,16 @@ public class Channel {
 
   private func scheduleEncryption() {
     guard state == .open else { return }
-    if plaintext.count >= Bounds.plaintextBytes { return encrypt() }
+    if plaintext.count >= BufferLimits.plaintextBytes { return encryptPendingOutput() }
     guard !isEncryptScheduled else { return }
     isEncryptScheduled = true
     loop.atIterationEnd { [self] in
       isEncryptScheduled = false
-      encrypt()
+      encryptPendingOutput()
     }
   }
 
-  private func encrypt() {
+  private func encryptPendingOutput() {
     if !plaintext.isEmpty, state == .open { encrypt(plaintext.take()) }
   }
 
@@ -306,13 +306,13 @@ public class Channel {
     connection?.resumeReading()
   }
 
-  private func decrypt() {
+  private func decryptAndDeliver() {
     guard let session else { return }
     while state == .open {
       var received = ByteBuffer()
       let hasMore: Bool
       do {
-        hasMore = try session.read(into: &received, upTo: deliversRecords ? 1 : Bounds.readBytes)
+        hasMore = try session.read(into: &received, upTo: deliversRecords ? 1 : BufferLimits.readBytes)
       } catch {
         return fail(error)
       }
@@ -347,7 +347,7 @@ public class Channel {
     state = .handshaking
     timer = loop.schedule(after: settings.handshakeTimeout) { [self] in
       timer = nil
-      end(.handshakeTimedOut)
+      finishClosing(.handshakeTimedOut)
     }
     continueHandshake()
   }
@@ -357,20 +357,20 @@ public class Channel {
     for bytes in pendingCiphertext { session.receive(bytes) }
     pendingCiphertext.removeAll()
     guard let workers = settings.workers else {
-      return finishHandshakeStep(Channel.step(session))
+      return finishHandshakeStep(Channel.advanceHandshake(session))
     }
     isHandshakeRunning = true
     loop.offload(to: workers) {
-      Channel.step(session)
+      Channel.advanceHandshake(session)
     } completion: { [self] outcome in
       isHandshakeRunning = false
       finishHandshakeStep(outcome)
     }
   }
 
-  private static func step(_ session: TLSSession) -> Result<Bool, TLSError> {
+  private static func advanceHandshake(_ session: TLSSession) -> Result<Bool, TLSError> {
     do throws(TLSError) {
-      return .success(try session.handshake())
+      return .success(try session.advanceHandshake())
     } catch {
       return .failure(error)
     }
@@ -387,7 +387,7 @@ public class Channel {
       becomeOpen()
       for bytes in pendingCiphertext { session?.receive(bytes) }
       pendingCiphertext.removeAll()
-      decrypt()
+      decryptAndDeliver()
       if hasPeerClosed { transportPeerClosed() }
     case .success(false):
       if !pendingCiphertext.isEmpty { return continueHandshake() }
@@ -414,7 +414,7 @@ public class Channel {
     denyListTimer = loop.schedule(after: .seconds(1)) { [weak self] in
       guard let self else { return }
       denyListTimer = nil
-      if let rejection = checkDenyList(after: version) { end(.tls(rejection)) }
+      if let rejection = checkDenyList(after: version) { finishClosing(.tls(rejection)) }
     }
     return nil
   }
@@ -423,7 +423,7 @@ public class Channel {
     cancelTimer()
     state = .open
     didOpen()
-    if !plaintext.isEmpty { encrypt() }
+    if !plaintext.isEmpty { encryptPendingOutput() }
   }
 
   // MARK: - Closing
@@ -434,7 +434,7 @@ public class Channel {
     switch state {
     case .connecting, .handshaking: abort()
     case .open:
-      encrypt()
+      encryptPendingOutput()
       guard state == .open else { return }
       state = .closing
       session?.close()
@@ -462,7 +462,7 @@ public class Channel {
   /// Closes immediately and discards unsent output.
   public func abort() {
     loop.preconditionOnLoop()
-    end(.local)
+    finishClosing(.local)
   }
 
   private func fail(_ error: TLSError) {
@@ -474,7 +474,7 @@ public class Channel {
     connection?.close()
   }
 
-  private func end(_ reason: ChannelCloseReason) {
+  private func finishClosing(_ reason: ChannelCloseReason) {
     guard state != .closed else { return }
     state = .closed
     cancelTimer()
@@ -529,7 +529,7 @@ extension Channel: TCPConnectionDelegate {
       continueHandshake()
     case .open:
       session.receive(bytes)
-      decrypt()
+      decryptAndDeliver()
     case .closing, .closed: break
     }
   }
@@ -558,12 +558,12 @@ extension Channel: TCPConnectionDelegate {
 
   public func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     guard state != .closed else { return }
-    if let failure { return end(.tls(failure)) }
+    if let failure { return finishClosing(.tls(failure)) }
     switch reason {
-    case .local: end(.local)
-    case .peer: end(.peer)
-    case .failed(let errno): end(.connection(errno))
-    case .connectTimedOut: end(.connectTimedOut)
+    case .local: finishClosing(.local)
+    case .peer: finishClosing(.peer)
+    case .failed(let errno): finishClosing(.connection(errno))
+    case .connectTimedOut: finishClosing(.connectTimedOut)
     }
   }
 }

@@ -39,7 +39,7 @@ extension DialError: CustomStringConvertible {
   }
 }
 
-extension ChannelLoss: CustomStringConvertible {
+extension CallInterruptionReason: CustomStringConvertible {
   public var description: String {
     switch self {
     case .closed(let reason): reason.description

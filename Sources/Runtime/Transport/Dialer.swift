@@ -67,50 +67,50 @@ final class Dialer {
     self.settings = settings
     self.makeDelegate = makeDelegate
     self.completion = completion
-    resolve()
+    resolveEndpoint()
   }
 
   func cancel() {
     finish(.failure(.cancelled))
   }
 
-  private func resolve() {
+  private func resolveEndpoint() {
     if endpoint.socketPath != nil {
-      return loop.submitLocally { [self] in resolved(.success([SocketAddress(.anyV4, port: 0)])) }
+      return loop.submitLocally { [self] in handleResolvedAddresses(.success([SocketAddress(.anyV4, port: 0)])) }
     }
     let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {
       // Deferred, so that the caller has the dialer before any callback.
-      return loop.submitLocally { [self] in resolved(Dialer.lookUp(endpoint)) }
+      return loop.submitLocally { [self] in handleResolvedAddresses(Dialer.lookUp(endpoint)) }
     }
     let target = endpoint
     loop.offload(to: workers) {
       Dialer.lookUp(target)
     } completion: { [self] outcome in
-      resolved(outcome)
+      handleResolvedAddresses(outcome)
     }
   }
 
   private static func lookUp(_ endpoint: Endpoint) -> Result<[SocketAddress], ResolveError> {
     do throws(ResolveError) {
-      return .success(try Resolver.resolve(endpoint.host, port: endpoint.port))
+      return .success(try HostNameResolver.resolve(endpoint.host, port: endpoint.port))
     } catch {
       return .failure(error)
     }
   }
 
-  private func resolved(_ outcome: Result<[SocketAddress], ResolveError>) {
+  private func handleResolvedAddresses(_ outcome: Result<[SocketAddress], ResolveError>) {
     guard !isDone else { return }
     switch outcome {
     case .failure(let error): finish(.failure(.unresolved(error)))
     case .success(let found):
-      addresses = Dialer.interleaved(found).reversed()
-      tryNext()
+      addresses = Dialer.interleavedByFamily(found).reversed()
+      tryNextAddress()
     }
   }
 
   /// Alternates the address families, and keeps the resolver's order within each (RFC 8305 §4).
-  private static func interleaved(_ addresses: [SocketAddress]) -> [SocketAddress] {
+  private static func interleavedByFamily(_ addresses: [SocketAddress]) -> [SocketAddress] {
     let family = addresses.first?.host.address.family
     let preferred = addresses.filter { $0.host.address.family == family }
     let others = addresses.filter { $0.host.address.family != family }
@@ -118,7 +118,7 @@ final class Dialer {
       + others.dropFirst(preferred.count)
   }
 
-  private func tryNext() {
+  private func tryNextAddress() {
     guard !isDone else { return }
     cancelTimer()
     attempts.removeAll { $0.channel == nil }
@@ -132,7 +132,7 @@ final class Dialer {
     let attempt = DialAttempt { [self] outcome in
       switch outcome {
       case .success(let channel): finish(.success(channel))
-      case .failure(let reason): failed(.closed(address, reason))
+      case .failure(let reason): handleAttemptFailure(.closed(address, reason))
       }
     }
     do {
@@ -145,21 +145,21 @@ final class Dialer {
           to: address, serverName: serverName, loop: loop, settings: settings, delegate: attempt)
       }
     } catch {
-      return failed(.channel(error))
+      return handleAttemptFailure(.channel(error))
     }
     attempt.target = makeDelegate()
     attempts.append(attempt)
     guard !addresses.isEmpty else { return }
     timer = loop.schedule(after: Self.attemptDelay) { [self] in
       timer = nil
-      tryNext()
+      tryNextAddress()
     }
   }
 
-  private func failed(_ error: DialError) {
+  private func handleAttemptFailure(_ error: DialError) {
     if case .closed(_, .tls) = error { firstError = error }
     firstError = firstError ?? error
-    tryNext()
+    tryNextAddress()
   }
 
   private func finish(_ outcome: Result<Channel, DialError>) {

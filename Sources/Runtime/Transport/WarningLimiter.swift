@@ -13,7 +13,7 @@ public struct WarningLimiter: Sendable {
 
   /// Returns nil if the warning must not be logged. Otherwise returns the message, with the number
   /// of warnings that were suppressed since the last one.
-  public mutating func admit(_ message: String, at now: Instant) -> String? {
+  public mutating func messageToLog(_ message: String, at now: Instant) -> String? {
     if periodStart.map({ now - $0 >= Self.period }) ?? true { (periodStart, logged) = (now, 0) }
     guard logged < Self.warningsPerPeriod else {
       suppressed += 1

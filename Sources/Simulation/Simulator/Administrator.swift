@@ -9,8 +9,8 @@ import StoreServerCore
 /// following the manual.
 ///
 /// It sends requests to random members, retries unanswered ones, and relies only on the responses.
-final class Administrator {
-  private enum Step: Equatable {
+final class SimulatedAdministrator {
+  private enum ReplacementStep: Equatable {
     case choose
     /// The disk was copied with the log ending at this index. The copy is restored later.
     case rollBack(logEnd: LogIndex)
@@ -28,7 +28,7 @@ final class Administrator {
   }
 
   private unowned let world: SimulationWorld
-  private var step = Step.choose
+  private var step = ReplacementStep.choose
   private var host: SimulatedHost
   /// The connection of the most recent call.
   private var connection: Int?
@@ -39,7 +39,7 @@ final class Administrator {
   init(of world: SimulationWorld) {
     self.world = world
     host = world.hosts[0]
-    world.queue.schedule(.administer, after: .milliseconds(1_000 + world.random.below(3_000)))
+    world.queue.schedule(.administer, after: .milliseconds(1_000 + world.random.randomBelow(3_000)))
   }
 
   /// Replaces one member whose log is damaged, and no other.
@@ -48,25 +48,25 @@ final class Administrator {
     (self.host, step) = (host, .rebuild)
   }
 
-  func advance() {
+  func performNextStep() {
     switch step {
-    case .choose: choose()
-    case .rollBack(let logEnd): rollBack(to: logEnd)
-    case .rebuild: rebuild()
+    case .choose: chooseMemberToReplace()
+    case .rollBack(let logEnd): rollBackDisk(to: logEnd)
+    case .rebuild: requestReplacement()
     case .remove: call(.memberRemove, MemberRemoveRequest(id: host.id.value))
     case .awaitStop:
-      if host.isVacant { step = .add(isLearner: world.random.chance(Ratio(1, in: 2))) }
+      if host.isVacant { step = .add(isLearner: world.random.randomBool(Probability(1, in: 2))) }
     case .add(let isLearner):
       call(.memberAdd, MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner))
-    case .join(let isLearner): join(isLearner: isLearner)
+    case .join(let isLearner): startReplacementMember(isLearner: isLearner)
     case .isolated(let until, let isLearner):
       guard world.queue.now >= until else { break }
-      isolate(false)
+      setHostIsolated(false)
       step = isLearner ? .promote : .choose
     case .promote: call(.memberPromote, MemberPromoteRequest(id: host.id.value))
     case .done: return
     }
-    world.queue.schedule(.administer, after: .milliseconds(50 + world.random.below(600)))
+    world.queue.schedule(.administer, after: .milliseconds(50 + world.random.randomBelow(600)))
   }
 
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
@@ -84,7 +84,7 @@ final class Administrator {
   }
 
   /// Checks that a replacement in progress completes after the faults have ended.
-  func finish() {
+  func checkReplacementCompletes() {
     let isDone = world.runUntil(world.queue.now + Self.timeout) { step == .done }
     guard world.violations.isEmpty else { return }
     guard isDone else {
@@ -100,16 +100,16 @@ final class Administrator {
 
   private var peerURLs: [String] { host.peerURLs }
 
-  private func choose() {
+  private func chooseMemberToReplace() {
     guard !world.isFaultFree, world.corruption == nil else { return step = .done }
-    host = world.hosts[world.random.below(world.hosts.count)]
-    if world.random.chance(Ratio(1, in: 4)) {
+    host = world.hosts[world.random.randomBelow(world.hosts.count)]
+    if world.random.randomBool(Probability(1, in: 4)) {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
     connection = nil
     // Only in the first replacement: later, the newest member may not be a voter yet, so losing a
     // disk would be a second failure.
-    let failureKind = world.counters.replacements == 0 ? world.random.below(3) : 0
+    let failureKind = world.counters.replacements == 0 ? world.random.randomBelow(3) : 0
     if failureKind == 1, let logEnd = host.member?.stats.lastIndex, logEnd > .zero {
       (diskCopy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
       return
@@ -117,13 +117,13 @@ final class Administrator {
     (host.isBeingRemoved, step) = (true, .remove)
     if failureKind == 2 {
       host.isVacant = true
-      world.crash(host.number)
+      world.crashMember(host.number)
     }
   }
 
   /// Waits until every peer's disk records a later index for this member than the copy has. An
   /// earlier rollback would be undetectable, and could legitimately lose acknowledged writes.
-  private func rollBack(to logEnd: LogIndex) {
+  private func rollBackDisk(to logEnd: LogIndex) {
     guard let diskCopy, !world.isFaultFree else { return step = .done }
     let isRecordedByPeers = world.hosts.allSatisfy { peer in
       guard peer !== host else { return true }
@@ -131,7 +131,7 @@ final class Administrator {
         && PeerWatermarks(on: peer.disk).watermarkIndex(of: host.id) > logEnd
     }
     guard isRecordedByPeers, host.member != nil else { return }
-    world.crash(host.number)
+    world.crashMember(host.number)
     (host.disk, host.appliedMark, host.preRestartState, host.isRolledBack) = (
       diskCopy, nil, PreRestartState(), true
     )
@@ -139,15 +139,15 @@ final class Administrator {
   }
 
   /// Requests a replacement, as the process of a rejected member does.
-  private func rebuild() {
+  private func requestReplacement() {
     guard host.isVacant else { return }
     world.deliver(
-      world.hosts[world.random.below(world.hosts.count)], .replacementRequested(host.id))
-    join(isLearner: false)
+      world.hosts[world.random.randomBelow(world.hosts.count)], .replacementRequested(host.id))
+    startReplacementMember(isLearner: false)
   }
 
   /// Starts the replacement member on an empty disk, once a running member lists it.
-  private func join(isLearner: Bool) {
+  private func startReplacementMember(isLearner: Bool) {
     let memberLists = world.hosts.compactMap { $0.member?.reportedMemberList }
     guard let memberList = memberLists.max(by: { $0.version < $1.version }),
       let entry = memberList.members.first(where: {
@@ -167,24 +167,24 @@ final class Administrator {
     ]
     host.configuration.memberList = memberList
     world.counters.replacements += 1
-    let isIsolated = !world.isFaultFree && world.random.chance(Ratio(1, in: 3))
-    if isIsolated { isolate(true) }
-    world.start(host.number)
+    let isIsolated = !world.isFaultFree && world.random.randomBool(Probability(1, in: 3))
+    if isIsolated { setHostIsolated(true) }
+    world.startMember(host.number)
     step =
       isIsolated
       ? .isolated(until: world.queue.now + .milliseconds(1_500), isLearner: isLearner)
       : isLearner ? .promote : .choose
   }
 
-  private func isolate(_ isBlocked: Bool) {
+  private func setHostIsolated(_ isBlocked: Bool) {
     for peer in world.hosts.indices where peer != host.number {
       world.setBlocked(isBlocked, from: peer, to: host.number)
     }
   }
 
-  private func call(_ method: Method, _ request: some ProtobufMessage) {
+  private func call(_ method: RPCMethod, _ request: some ProtobufMessage) {
     let newConnection = world.openConnection(
-      .administrator, to: world.random.below(world.hosts.count))
+      .administrator, to: world.random.randomBelow(world.hosts.count))
     connection = newConnection
     world.sendItem(
       .request(world.nextOrigin(on: newConnection), method, nil, body: request.encoded),

@@ -50,7 +50,7 @@ extension SimulationWorld {
   func sendItem(_ item: ClientEvent, on connection: Int) {
     let link = connections[connection]
     let arrival = max(
-      max(queue.now, link.stalledUntil) + .microseconds(50 + random.below(500)), link.lastDelivery)
+      max(queue.now, link.stalledUntil) + .microseconds(50 + random.randomBelow(500)), link.lastDelivery)
     connections[connection].lastDelivery = arrival
     queue.schedule(
       .request(host: link.host, incarnation: link.incarnation, connection: connection, item),
@@ -70,12 +70,12 @@ extension SimulationWorld {
       }
       return
     }
-    deliver(hosts[host], sabotaged(item).map { .client($0) })
+    deliver(hosts[host], applyingInjectedBug(item).map { .client($0) })
   }
 
   /// Returns the events that the member receives, after applying any injected bug to the client's
   /// request.
-  private func sabotaged(_ item: ClientEvent) -> [ClientEvent] {
+  private func applyingInjectedBug(_ item: ClientEvent) -> [ClientEvent] {
     guard let misbehavior, case .request(let origin, let method, _, let body) = item else {
       return [item]
     }
@@ -101,42 +101,42 @@ extension SimulationWorld {
   }
 
   /// Carries a member's replies to the clients whose connections are still open.
-  func reply(_ batch: ReplyBatch, from host: SimulatedHost) {
+  func sendReplies(_ batch: ReplyBatch, from host: SimulatedHost) {
     let bytes = batch.buffer.bytes
     trace.add(bytes)
     for item in batch.items {
       switch item {
       case .message(let origin, let range):
-        planReply(origin, .message(stream: origin.stream, bytes[range], isLast: false))
+        scheduleReply(origin, .message(stream: origin.stream, bytes[range], isLast: false))
       case .response(let origin, let range):
-        planReply(origin, .message(stream: origin.stream, bytes[range], isLast: true))
+        scheduleReply(origin, .message(stream: origin.stream, bytes[range], isLast: true))
       case .longResponse(let origin, let count):
         connections[origin.number].streamedResponses[origin.stream] = (count, [])
       case .part(let origin, let range):
         connections[origin.number].streamedResponses[origin.stream]?.parts.append(bytes[range])
-      case .end(let origin, let status): planEnd(origin, status)
+      case .end(let origin, let status): scheduleStreamEnd(origin, status)
       }
     }
   }
 
-  private func planEnd(_ origin: RequestOrigin, _ status: EtcdStatus) {
+  private func scheduleStreamEnd(_ origin: RequestOrigin, _ status: EtcdStatus) {
     guard let long = connections[origin.number].streamedResponses.removeValue(forKey: origin.stream)
-    else { return planReply(origin, .end(stream: origin.stream, status)) }
+    else { return scheduleReply(origin, .end(stream: origin.stream, status)) }
     let response = Bytes(joining: long.parts)
     if response.count != long.byteCount {
       violations.append("an answer of \(long.byteCount) bytes comes with \(response.count)")
     }
-    planReply(origin, .message(stream: origin.stream, response, isLast: true))
+    scheduleReply(origin, .message(stream: origin.stream, response, isLast: true))
   }
 
-  private func planReply(_ origin: RequestOrigin, _ reply: Reply) {
+  private func scheduleReply(_ origin: RequestOrigin, _ reply: Reply) {
     let connection = origin.number
     guard connections.indices.contains(connection) else {
       violations.append("a reply for a connection that never was: \(origin)")
       return
     }
     let arrival = max(
-      max(queue.now, connections[connection].stalledUntil) + .microseconds(50 + random.below(500)),
+      max(queue.now, connections[connection].stalledUntil) + .microseconds(50 + random.randomBelow(500)),
       connections[connection].lastArrival)
     connections[connection].lastArrival = arrival
     queue.schedule(.reply(connection: connection, reply), at: arrival)
@@ -147,14 +147,14 @@ extension SimulationWorld {
     switch connections[connection].owner {
     case .client(let client):
       if misbehavior == .eventsLost, clients[client].isWatch(reply, on: connection),
-        random.chance(Ratio(1, in: 50))
+        random.randomBool(Probability(1, in: 50))
       {
         return
       }
       clients[client].received(reply, on: connection)
-    case .prober: proberReceived(connection, reply)
+    case .prober: handleStateHashReply(connection, reply)
     case .firstCaller(let host, let minimumRevision):
-      firstCallerReceived(host, minimumRevision, reply)
+      checkReplyAfterRestart(host, minimumRevision, reply)
     case .administrator: administrator?.received(reply, on: connection)
     case .backup: disaster?.received(reply, on: connection)
     case .script: access?.calls.received(reply, on: connection)
@@ -166,13 +166,13 @@ extension SimulationWorld {
   /// client notices.
   func closeFromHost(_ connection: Int) {
     guard connections[connection].isOpen else { return }
-    queue.schedule(.lost(connection: connection), after: .microseconds(random.below(2_000)))
+    queue.schedule(.lost(connection: connection), after: .microseconds(random.randomBelow(2_000)))
   }
 
   func connectionLost(_ connection: Int) {
     guard connections[connection].isOpen else { return }
     connections[connection].isOpen = false
-    if case .client(let number) = connections[connection].owner { clients[number].lost(connection) }
+    if case .client(let number) = connections[connection].owner { clients[number].handleConnectionLost(connection) }
   }
 }
 

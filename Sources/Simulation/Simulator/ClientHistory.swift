@@ -79,7 +79,7 @@ extension ResponseOp {
 }
 
 /// One call of one client, as that client saw it.
-public struct Operation: Hashable, Sendable {
+public struct ClientOperation: Hashable, Sendable {
   public enum Outcome: Hashable, Sendable {
     /// The call may take effect at any time after it started, or never.
     case unknown
@@ -129,7 +129,7 @@ public struct WatchRecord: Equatable, Sendable {
   }
 
   /// A gap-free sequence of deliveries from one start revision.
-  public struct Run: Equatable, Sendable {
+  public struct ContiguousDeliveries: Equatable, Sendable {
     public let start: Int64
     public var deliveries: [Delivery] = []
 
@@ -140,17 +140,17 @@ public struct WatchRecord: Equatable, Sendable {
 
   public let request: WatchCreateRequest
   /// A new run starts only after the store reports that the next revision was compacted.
-  public var runs: [Run]
+  public var runs: [ContiguousDeliveries]
 
   public init(request: WatchCreateRequest, start: Int64) {
     self.request = request
-    runs = [Run(start: start)]
+    runs = [ContiguousDeliveries(start: start)]
   }
 }
 
 /// Everything that clients observed in one simulation run.
 public struct ClientHistory: Sendable {
-  public var operations: [Operation] = []
+  public var operations: [ClientOperation] = []
   public var watches: [WatchRecord] = []
 
   public init() {}

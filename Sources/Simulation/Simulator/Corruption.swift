@@ -3,26 +3,26 @@ import StoreServerCore
 
 /// Corrupts the files of one running member, and simulates how its process detects and repairs the
 /// damage.
-final class Corruption {
+final class CorruptionScenario {
   private unowned let world: SimulationWorld
   let victim: SimulatedHost
 
   init(of world: SimulationWorld) {
     self.world = world
-    victim = world.hosts[world.random.below(world.hosts.count)]
+    victim = world.hosts[world.random.randomBelow(world.hosts.count)]
     world.queue.schedule(.corrupt, after: .seconds(3))
   }
 
   /// Scrubs or damages at random, so that reads and restarts often find the damage first.
-  func advance() {
-    world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.below(900)))
+  func scrubOrDamageFile() {
+    world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.randomBelow(900)))
     guard let files = victim.member?.storedFiles else { return }
-    if world.isFaultFree || world.random.chance(Ratio(1, in: 3)) {
+    if world.isFaultFree || world.random.randomBool(Probability(1, in: 3)) {
       world.deliver(
         victim, files.filter { !isIntact($0) }.map { MemberEvent.verificationFailed($0.path) })
-    } else if world.random.chance(Ratio(1, in: 2)) {
+    } else if world.random.randomBool(Probability(1, in: 2)) {
       let candidates = files.filter { $0.path.directory != nil }
-      damage(candidates[world.random.below(candidates.count)])
+      damage(candidates[world.random.randomBelow(candidates.count)])
     }
   }
 
@@ -31,18 +31,18 @@ final class Corruption {
     let isLog = file.path.directory == "wal"
     // Damage to a batch before the kernel has written `log-end` back, followed by a power loss,
     // cannot be distinguished from an interrupted write.
-    if isLog { victim.disk.alter("log-end") { _ in } }
-    let kind = world.random.below(8)
+    if isLog { victim.disk.tamperWithFile("log-end") { _ in } }
+    let kind = world.random.randomBelow(8)
     guard kind > 0 else { return victim.disk.delete(file.path) }
-    victim.disk.alter(file.path) { bytes in
+    victim.disk.tamperWithFile(file.path) { bytes in
       // A changed version or key name in the first bytes is rejected and needs an operator.
       let (start, end) = (16, isLog ? min(bytes.count, Int(file.sizeMin)) : bytes.count)
       guard start < end else { return }
-      let offset = start + world.random.below(end - start)
+      let offset = start + world.random.randomBelow(end - start)
       if kind == 1 {
         bytes.removeSubrange(offset...)
       } else {
-        bytes[offset] ^= 1 << UInt8(world.random.below(8))
+        bytes[offset] ^= 1 << UInt8(world.random.randomBelow(8))
       }
     }
   }
@@ -59,8 +59,8 @@ final class Corruption {
   func rewriteFiles() {
     let disk = victim.disk
     while !disk.queue.isEmpty { _ = disk.runNext() }
-    if !world.isFaultFree, world.random.chance(Ratio(1, in: 4)) {
-      disk.operationsBeforeCrash = world.random.below(20)
+    if !world.isFaultFree, world.random.randomBool(Probability(1, in: 4)) {
+      disk.operationsBeforeCrash = world.random.randomBelow(20)
     }
     do throws(MemberError) {
       try victim.member?.rewriteFiles(on: disk)
@@ -70,11 +70,11 @@ final class Corruption {
   }
 
   /// Starts the repair of damage that recovery has found.
-  func repair(_ part: MemberError.DamagedPart) {
+  func startRepair(_ part: MemberError.DamagedPart) {
     victim.disk.operationsBeforeCrash = nil
     guard part == .checkpoint else {
       victim.isVacant = true
-      return world.administrator = Administrator(of: world, rebuilding: victim)
+      return world.administrator = SimulatedAdministrator(of: world, rebuilding: victim)
     }
     let peers = world.hosts.filter { $0 !== victim }
     victim.repair = CheckpointRepair(
@@ -94,16 +94,16 @@ final class Corruption {
       world.counters.repairs += 1
     } catch {
       if error.damagedPart == .log {
-        repair(.log)
+        startRepair(.log)
       } else if !error.isSimulated {
         world.violations.append("cannot repair the checkpoint: \(error)")
       }
     }
-    world.crash(victim.number)
+    world.crashMember(victim.number)
   }
 
   /// Waits for the last repair after the faults have ended.
-  func finish() {
+  func waitForLastRepair() {
     world.runUntil(world.queue.now + .seconds(20)) { victim.member?.stats.isReady == true }
     world.runUntil(world.queue.now + .seconds(4)) { false }
   }

@@ -8,7 +8,7 @@ import StoreServerCore
 ///
 /// It runs after the history has been checked, so the state at every revision is known. Watchers
 /// keep running and must detect the recovery by themselves.
-final class DisasterRecovery {
+final class DisasterRecoveryScenario {
   enum Kind {
     /// All disks are lost, and restored from a backup that was saved under faults.
     case restore
@@ -26,7 +26,7 @@ final class DisasterRecovery {
   init(_ kind: Kind, of world: SimulationWorld) {
     (self.kind, self.world) = (kind, world)
     guard kind == .restore else { return }
-    let milliseconds = world.random.below(Int(world.plan.faultTime.milliseconds))
+    let milliseconds = world.random.randomBelow(Int(world.plan.faultTime.milliseconds))
     world.queue.schedule(.saveBackup, after: .milliseconds(milliseconds))
   }
 
@@ -35,7 +35,7 @@ final class DisasterRecovery {
   /// Requests a snapshot from random members until one has been received completely.
   func saveBackup() {
     guard backup == nil else { return }
-    let newConnection = world.openConnection(.backup, to: world.random.below(world.hosts.count))
+    let newConnection = world.openConnection(.backup, to: world.random.randomBelow(world.hosts.count))
     (connection, chunks) = (newConnection, [])
     world.sendItem(
       .request(world.nextOrigin(on: newConnection), .snapshot, nil, body: Bytes()),
@@ -47,7 +47,7 @@ final class DisasterRecovery {
     guard connection == self.connection else { return }
     switch reply {
     case .message(_, let bytes, _):
-      reportingErrors { chunks.append(try SnapshotResponse(decoding: bytes).blob) }
+      recordingErrorsAsViolations { chunks.append(try SnapshotResponse(decoding: bytes).blob) }
     case .end(_, let status): if status == .ok { backup = Bytes(joining: chunks) }
     }
   }
@@ -58,20 +58,20 @@ final class DisasterRecovery {
   func run(after events: [Int64: [Event]], last: Int64) {
     world.isHistoryChecked = true
     for host in world.hosts {
-      world.crash(host.number)
+      world.crashMember(host.number)
       (host.appliedMark, host.preRestartState) = (nil, PreRestartState())
     }
     var restoredRevision = last
-    reportingErrors {
-      if kind == .restore { restoredRevision = try restore() } else { try rescue() }
+    recordingErrorsAsViolations {
+      if kind == .restore { restoredRevision = try restoreFromBackup() } else { try recoverFromSurvivor() }
     }
     world.counters.disasters += 1
     world.runUntil(world.queue.now + .seconds(8)) { false }
-    check(Self.state(at: restoredRevision, events), after: last)
+    checkRecoveredState(Self.expectedKeyValues(at: restoredRevision, events), after: last)
   }
 
   /// Returns the backup's revision.
-  private func restore() throws -> Int64 {
+  private func restoreFromBackup() throws -> Int64 {
     let file = backup ?? Bytes()
     let reader = try BoltReader(size: UInt64(file.count)) { file.dropFirst(Int($0)).prefix($1) }
     let members = world.hosts.map { Member(id: $0.id.value, peerURLs: $0.peerURLs) }
@@ -91,8 +91,8 @@ final class DisasterRecovery {
     return revision
   }
 
-  private func rescue() throws {
-    let survivor = world.hosts[world.random.below(world.hosts.count)]
+  private func recoverFromSurvivor() throws {
+    let survivor = world.hosts[world.random.randomBelow(world.hosts.count)]
     for host in world.hosts where host !== survivor { host.isVacant = true }
     survivor.configuration.memberList = try StoreMember.forceNewCluster(
       survivor.configuration, disk: survivor.disk)
@@ -100,7 +100,7 @@ final class DisasterRecovery {
 
   /// Returns the expected keys at a revision. Keys with leases are omitted, because they may
   /// expire.
-  private static func state(at revision: Int64, _ events: [Int64: [Event]]) -> [KeyValue] {
+  private static func expectedKeyValues(at revision: Int64, _ events: [Int64: [Event]]) -> [KeyValue] {
     var keys: [Bytes: KeyValue] = [:]
     for event in (1...max(1, revision)).flatMap({ events[$0] ?? [] }) {
       guard let pair = event.kv else { continue }
@@ -109,7 +109,7 @@ final class DisasterRecovery {
     return keys.values.sorted { $0.key < $1.key }
   }
 
-  private func check(_ expected: [KeyValue], after last: Int64) {
+  private func checkRecoveredState(_ expected: [KeyValue], after last: Int64) {
     let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
     let serving = world.hosts.filter { !$0.isVacant }.map(\.number)
     for number in serving {
@@ -136,7 +136,7 @@ final class DisasterRecovery {
     world.violations.append("a watcher does not begin anew after a \(kind)")
   }
 
-  private func reportingErrors(_ body: () throws -> Void) {
+  private func recordingErrorsAsViolations(_ body: () throws -> Void) {
     do {
       try body()
     } catch {

@@ -5,7 +5,7 @@ import Raft
 import StoreServerCore
 
 /// A disk fault in an otherwise healthy cluster, under which the store must meet a time bound.
-enum DiskScenario {
+enum DiskFaultScenario {
   /// Every log sync takes 1.2 s. A lease that is not renewed must expire within its TTL plus 10 s.
   case allSlow
   /// One disk of three hangs. Within 5 s only that member is unready, and another one leads.
@@ -13,10 +13,10 @@ enum DiskScenario {
 }
 
 extension SimulationWorld {
-  func run(_ scenario: DiskScenario) {
+  func run(_ scenario: DiskFaultScenario) {
     switch scenario {
     case .allSlow: runWithSlowDisks()
-    case .oneHung: runWithHungDisk(of: hosts[random.below(hosts.count)])
+    case .oneHung: runWithHungDisk(of: hosts[random.randomBelow(hosts.count)])
     }
   }
 
@@ -25,7 +25,7 @@ extension SimulationWorld {
     let (lease, seconds) = (nextLease, Int64(3))
     call(.leaseGrant(LeaseGrantRequest(ttl: seconds, id: lease)), at: 0)
     for host in hosts { host.logSyncDelay = .milliseconds(1_200) }
-    write(for: .seconds(seconds + 10))
+    sendWrites(for: .seconds(seconds + 10))
     let response = call(.leaseTimeToLive(LeaseTimeToLiveRequest(id: lease)), at: 0)
     if case .leaseTimeToLive(let timeToLive)? = response, timeToLive.ttl >= 0 {
       violations.append("on slow disks, a lease of \(seconds) s still exists 10 s after its TTL")
@@ -34,7 +34,7 @@ extension SimulationWorld {
 
   private func runWithHungDisk(of hung: SimulatedHost) {
     setDiskHung(true, of: hung)
-    write(for: .seconds(5))
+    sendWrites(for: .seconds(5))
     for host in hosts {
       guard let stats = host.member?.stats else { continue }
       let isReady = stats.isReady && stats.stall == nil
@@ -46,16 +46,16 @@ extension SimulationWorld {
       if host !== hung { call(.put(PutRequest(key: "disk", value: "hung")), at: host.number) }
     }
     setDiskHung(false, of: hung)
-    write(for: .seconds(2))
+    sendWrites(for: .seconds(2))
     call(.put(PutRequest(key: "disk", value: "back")), at: hung.number)
   }
 
   /// Sends five small writes per second, and does not wait for the responses.
-  private func write(for duration: Duration) {
+  private func sendWrites(for duration: Duration) {
     let end = queue.now + duration
     let body = PutRequest(key: "disk", value: "v").encoded
     while queue.now < end, violations.isEmpty {
-      let connection = openConnection(.unowned, to: random.below(hosts.count))
+      let connection = openConnection(.unowned, to: random.randomBelow(hosts.count))
       sendItem(.request(nextOrigin(on: connection), .put, nil, body: body), on: connection)
       runUntil(min(end, queue.now + .milliseconds(200))) { false }
     }

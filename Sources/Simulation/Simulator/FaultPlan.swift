@@ -22,10 +22,10 @@ struct FaultPlan {
   /// The fault kinds of this seed. A few kinds at a time find more bugs than all together.
   let faults: [Fault]
   let pauseBetweenFaults: Int
-  let frameLoss: Ratio
+  let frameLoss: Probability
   /// How often a component's watch stream lags behind the others on its connection, as if its
   /// flow-control window were full.
-  let streamDelayRate: Ratio
+  let streamDelayRate: Probability
   let watches: [WatchCreateRequest]
   private let segmentBytes: Int
   private let checkpointLogBytes: UInt64
@@ -36,27 +36,27 @@ struct FaultPlan {
   init(random: inout PRNG) {
     heartbeat = .milliseconds(100)
     scale = 1
-    memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
-    clientCount = 3 + random.below(3)
-    faultTime = .seconds(8 + random.below(10))
-    let faultKindCount = random.below(5)
+    memberCount = random.randomBool(Probability(1, in: 12)) ? 1 : 3
+    clientCount = 3 + random.randomBelow(3)
+    faultTime = .seconds(8 + random.randomBelow(10))
+    let faultKindCount = random.randomBelow(5)
     var chosen: [Fault] = []
     for _ in 0..<faultKindCount {
-      chosen.append(Fault.allCases[random.below(Fault.allCases.count)])
+      chosen.append(Fault.allCases[random.randomBelow(Fault.allCases.count)])
     }
     faults = chosen
-    pauseBetweenFaults = 300 + random.below(2_500)
-    frameLoss = random.chance(Ratio(1, in: 2)) ? .never : Ratio(1, in: 200)
+    pauseBetweenFaults = 300 + random.randomBelow(2_500)
+    frameLoss = random.randomBool(Probability(1, in: 2)) ? .never : Probability(1, in: 200)
     streamDelayRate = .never
-    segmentBytes = (80 << 10) + (16 << 10) * random.below(4)
-    checkpointLogBytes = (8 << 10) << random.below(4)
-    logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 4 << 10
+    segmentBytes = (80 << 10) + (16 << 10) * random.randomBelow(4)
+    checkpointLogBytes = (8 << 10) << random.randomBelow(4)
+    logTailBytes = random.randomBool(Probability(1, in: 2)) ? 0 : 4 << 10
     watches = [
       WatchCreateRequest(key: "k", rangeEnd: "l", startRevision: 1, prevKv: true),
       WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]), startRevision: 1),
       WatchCreateRequest(key: "k1", startRevision: 1, progressNotify: true),
     ]
-    retention = Self.retention([300, 1_000, 2_000], &random)
+    retention = Self.randomRetention([300, 1_000, 2_000], &random)
   }
 
   /// Creates the plan for a store under a control plane: larger requests, and only faults from
@@ -68,25 +68,25 @@ struct FaultPlan {
     ]
     heartbeat = .milliseconds(200)
     scale = 16
-    memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
+    memberCount = random.randomBool(Probability(1, in: 12)) ? 1 : 3
     clientCount = 0
     faultTime = .seconds(0)
-    let faultKindCount = random.below(3)
-    let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
+    let faultKindCount = random.randomBelow(3)
+    let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
     faults = isFaultFree ? [] : chosen
-    pauseBetweenFaults = 2_000 + random.below(8_000)
-    frameLoss = random.chance(Ratio(3, in: 4)) || isFaultFree ? .never : Ratio(1, in: 200)
-    streamDelayRate = isFaultFree ? .never : Ratio(1, in: 40)
+    pauseBetweenFaults = 2_000 + random.randomBelow(8_000)
+    frameLoss = random.randomBool(Probability(3, in: 4)) || isFaultFree ? .never : Probability(1, in: 200)
+    streamDelayRate = isFaultFree ? .never : Probability(1, in: 40)
     segmentBytes = 512 << 10
-    checkpointLogBytes = (128 << 10) << random.below(4)
-    logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 64 << 10
+    checkpointLogBytes = (128 << 10) << random.randomBelow(4)
+    logTailBytes = random.randomBool(Probability(1, in: 2)) ? 0 : 64 << 10
     watches = []
-    retention = Self.retention([1_000, 5_000, 20_000], &random)
+    retention = Self.randomRetention([1_000, 5_000, 20_000], &random)
   }
 
-  private static func retention(_ milliseconds: [Int], _ random: inout PRNG) -> Duration? {
-    let chosen = milliseconds[random.below(milliseconds.count)]
-    return random.chance(Ratio(1, in: 2)) ? .milliseconds(chosen) : nil
+  private static func randomRetention(_ milliseconds: [Int], _ random: inout PRNG) -> Duration? {
+    let chosen = milliseconds[random.randomBelow(milliseconds.count)]
+    return random.randomBool(Probability(1, in: 2)) ? .milliseconds(chosen) : nil
   }
 
   /// Sets small limits, so that segments rotate, checkpoints are written and peers need snapshots.
@@ -116,24 +116,24 @@ struct FaultPlan {
 extension SimulationWorld {
   func injectFault() {
     guard !isFaultFree, !plan.faults.isEmpty else { return }
-    let fault = plan.faults[random.below(plan.faults.count)]
+    let fault = plan.faults[random.randomBelow(plan.faults.count)]
     counters.faults += 1
-    inject(fault, at: random.below(hosts.count))
-    queue.schedule(.fault, after: .milliseconds(random.below(2 * plan.pauseBetweenFaults)))
+    inject(fault, at: random.randomBelow(hosts.count))
+    queue.schedule(.fault, after: .milliseconds(random.randomBelow(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: FaultPlan.Fault, at number: Int) {
     let host = hosts[number]
     switch fault {
-    case .crash: crash(number)
-    case .crashAtEffect: host.effectsBeforeCrash = random.below(30)
-    case .crashOfAll: for other in hosts.indices { crash(other) }
-    case .partition: partition(number, isOneWay: false)
-    case .oneWay: partition(number, isOneWay: true)
-    case .clog: clog(number)
+    case .crash: crashMember(number)
+    case .crashAtEffect: host.effectsBeforeCrash = random.randomBelow(30)
+    case .crashOfAll: for other in hosts.indices { crashMember(other) }
+    case .partition: partitionHost(number, isOneWay: false)
+    case .oneWay: partitionHost(number, isOneWay: true)
+    case .clog: toggleOutgoingBlock(number)
     case .pause: pause(host)
     case .breakLink: for peer in hosts.indices where peer != number { breakLink(number, peer) }
-    case .diskStall: host.stalledUntil = queue.now + .milliseconds(100 + random.below(3_000))
+    case .diskStall: host.stalledUntil = queue.now + .milliseconds(100 + random.randomBelow(3_000))
     case .diskFull:
       host.mayStop = true
       host.disk.capacityBytes = host.disk.capacityBytes == .max ? 0 : .max
@@ -143,30 +143,30 @@ extension SimulationWorld {
       host.disk.syncsToFail = 1
     case .slowLink:
       for peer in hosts.indices where peer != number {
-        links[number][peer].extraLatency = .milliseconds(random.below(120))
+        links[number][peer].extraLatency = .milliseconds(random.randomBelow(120))
       }
-    case .clockJump: host.wallOffset += Int64(random.below(7_200_000)) - 3_600_000
+    case .clockJump: host.wallOffset += Int64(random.randomBelow(7_200_000)) - 3_600_000
     case .slowDisk:
-      host.syncDelay = host.syncDelay == .zero ? .milliseconds(random.below(1_500)) : .zero
+      host.syncDelay = host.syncDelay == .zero ? .milliseconds(random.randomBelow(1_500)) : .zero
     case .hungDisk: setDiskHung(!host.isDiskHung, of: host)
     case .narrowLink:
-      let rate = random.chance(Ratio(2, in: 3)) ? 10_000 << random.below(4) : nil
+      let rate = random.randomBool(Probability(2, in: 3)) ? 10_000 << random.randomBelow(4) : nil
       for peer in hosts.indices where peer != number { links[peer][number].bytesPerSecond = rate }
     }
   }
 
   /// Partitions one host. Its connections may also break.
-  private func partition(_ number: Int, isOneWay: Bool) {
-    let isBlocked = random.chance(Ratio(2, in: 3))
+  private func partitionHost(_ number: Int, isOneWay: Bool) {
+    let isBlocked = random.randomBool(Probability(2, in: 3))
     for peer in hosts.indices where peer != number {
       setBlocked(isBlocked, from: number, to: peer)
       if !isOneWay || !isBlocked { setBlocked(isBlocked, from: peer, to: number) }
-      if isBlocked, random.chance(Ratio(1, in: 2)) { breakLink(number, peer) }
+      if isBlocked, random.randomBool(Probability(1, in: 2)) { breakLink(number, peer) }
     }
   }
 
   /// Toggles blocking of outgoing frames. Blocked frames are queued and later arrive together.
-  private func clog(_ number: Int) {
+  private func toggleOutgoingBlock(_ number: Int) {
     for peer in hosts.indices where peer != number {
       let isBlocked = !links[number][peer].isBlocked
       setBlocked(isBlocked, from: number, to: peer)
@@ -176,11 +176,11 @@ extension SimulationWorld {
   private func pause(_ host: SimulatedHost) {
     guard host.member != nil, !host.isPaused else { return }
     host.isPaused = true
-    queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
+    queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.randomBelow(4_000)))
   }
 
   /// Ends the faults: starts stopped members, repairs partitions and frees full disks.
-  func heal() {
+  func endFaults() {
     isFaultFree = true
     faultFreeSince = queue.now
     for host in hosts {
@@ -191,7 +191,7 @@ extension SimulationWorld {
       host.stalledUntil = queue.now
       host.syncDelay = .zero
       setDiskHung(false, of: host)
-      unpause(host.number)
+      unpauseMember(host.number)
       for peer in hosts.indices where peer != host.number {
         links[host.number][peer].extraLatency = .zero
         links[host.number][peer].bytesPerSecond = nil

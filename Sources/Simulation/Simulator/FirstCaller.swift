@@ -28,16 +28,16 @@ struct PreRestartState {
 
   /// Records that startup has made the recovered data durable. Before that, the data of a killed
   /// process may exist only in the page cache.
-  mutating func started() { durableRevision = max(durableRevision, minimumRevision) }
+  mutating func recordStart() { durableRevision = max(durableRevision, minimumRevision) }
 
-  mutating func ended(losingPower: Bool) {
+  mutating func recordExit(losingPower: Bool) {
     minimumRevision = losingPower ? durableRevision : max(minimumRevision, revision)
   }
 }
 
 extension SimulationWorld {
   /// Reads and watches a member that has just started.
-  func sendFirstCalls(_ number: Int) {
+  func sendCallsAfterRestart(_ number: Int) {
     let connection = openConnection(
       .firstCaller(number, minimumRevision: hosts[number].preRestartState.minimumRevision),
       to: number)
@@ -50,7 +50,7 @@ extension SimulationWorld {
       .request(nextOrigin(on: connection), .watch, nil, body: watch.encoded), on: connection)
   }
 
-  func firstCallerReceived(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {
+  func checkReplyAfterRestart(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {
     // An error response is acceptable.
     guard case .message(let stream, let bytes, _) = reply else { return }
     do {

@@ -9,9 +9,9 @@ final class SimulatedClient {
   enum ScheduledEvent {
     /// A connection attempt to this host has completed.
     case dialed(host: Int)
-    case timedOut(ClientCore.Stream)
+    case timedOut(ClientCore.StreamID)
     /// The delayed messages of a stream arrive.
-    case released(ClientCore.Stream)
+    case released(ClientCore.StreamID)
     case tick
   }
 
@@ -27,9 +27,9 @@ final class SimulatedClient {
 
   /// An open stream of the core.
   fileprivate struct OpenStream {
-    let id: ClientCore.Stream
+    let id: ClientCore.StreamID
     let host: Int
-    let method: Method
+    let method: RPCMethod
     let isCall: Bool
     /// Messages to send once there is a connection.
     var unsent: [Bytes]
@@ -94,7 +94,7 @@ final class SimulatedClient {
     guard events.count == 1 else { return }
     while let next = events.first, onReport != nil {
       var effects: [ClientCore.Effect] = []
-      let moment = Moment(instant: world.queue.now, wall: WallTime(milliseconds: 0))
+      let moment = ClockReading(instant: world.queue.now, wall: WallTime(milliseconds: 0))
       core.step([next], at: moment, into: &effects)
       for effect in effects where onReport != nil { perform(effect) }
       events.removeFirst()
@@ -148,7 +148,7 @@ final class SimulatedClient {
     case .send(let id, let message):
       guard let position = streamIndex(of: id) else { return }
       openStreams[position].unsent.append(message)
-      send(position)
+      sendPendingMessages(position)
     case .cancel(let id):
       guard let position = streamIndex(of: id) else { return }
       close(openStreams.remove(at: position))
@@ -158,23 +158,23 @@ final class SimulatedClient {
   }
 
   private func openStream(
-    _ id: ClientCore.Stream, _ host: Int, _ method: MethodPath, _ message: Bytes, isCall: Bool
+    _ id: ClientCore.StreamID, _ host: Int, _ method: MethodPath, _ message: Bytes, isCall: Bool
   ) {
     openStreams.append(
-      OpenStream(id: id, host: host, method: Method(method), isCall: isCall, unsent: [message]))
+      OpenStream(id: id, host: host, method: RPCMethod(method), isCall: isCall, unsent: [message]))
     if connections[host] != nil {
-      send(openStreams.count - 1)
+      sendPendingMessages(openStreams.count - 1)
     } else if dialing.insert(host).inserted {
       world.queue.schedule(
-        .client(number, .dialed(host: host)), after: .milliseconds(1 + random.below(30)))
+        .client(number, .dialed(host: host)), after: .milliseconds(1 + random.randomBelow(30)))
     }
   }
 
-  private func streamIndex(of id: ClientCore.Stream) -> Int? {
+  private func streamIndex(of id: ClientCore.StreamID) -> Int? {
     openStreams.firstIndex { $0.id == id }
   }
 
-  private func send(_ position: Int) {
+  private func sendPendingMessages(_ position: Int) {
     guard let connection = connections[openStreams[position].host] else { return }
     if openStreams[position].connection == nil {
       openStreams[position].connection = connection
@@ -208,7 +208,7 @@ final class SimulatedClient {
     return !openStreams[position].isCall
   }
 
-  func lost(_ connection: Int) { handleInput(.lost(connection: connection)) }
+  func handleConnectionLost(_ connection: Int) { handleInput(.lost(connection: connection)) }
   func handleScheduled(_ scheduled: ScheduledEvent) { handleInput(.scheduled(scheduled)) }
 
   private func handleInput(_ input: Input) {
@@ -225,14 +225,14 @@ final class SimulatedClient {
       guard let position = streamIndex(of: stream, on: connection) else { return }
       let entry = openStreams.remove(at: position)
       end(entry, status == .ok ? nil : .status(status))
-    case .lost(let connection): endAll(on: connection)
+    case .lost(let connection): endAllStreams(on: connection)
     case .scheduled(.dialed(let host)): finishDial(host)
     case .scheduled(.timedOut(let id)):
       guard let position = streamIndex(of: id) else { return }
       let entry = openStreams.remove(at: position)
       close(entry)
       end(entry, entry.connection == nil ? .notConnected(to: entry.endpoint) : .deadline)
-    case .scheduled(.released(let id)): release(id)
+    case .scheduled(.released(let id)): deliverDelayedMessages(id)
     case .scheduled(.tick): handle(.tick)
     }
   }
@@ -249,15 +249,15 @@ final class SimulatedClient {
       // Handling one stream may end another.
       guard let position = streamIndex(of: id) else { continue }
       if isServing {
-        send(position)
+        sendPendingMessages(position)
       } else {
         let entry = openStreams.remove(at: position)
-        end(entry, .notSent(entry.failure("connection refused")))
+        end(entry, .notSent(entry.connectionFailure("connection refused")))
       }
     }
   }
 
-  private func endAll(on connection: Int) {
+  private func endAllStreams(on connection: Int) {
     guard let host = connections.first(where: { $0.value == connection })?.key else { return }
     connections[host] = nil
     for id in openStreams.filter({ $0.connection == connection }).map(\.id) {
@@ -265,7 +265,7 @@ final class SimulatedClient {
       let entry = openStreams.remove(at: position)
       // If the member is still running, it notices the disconnect too.
       world.sendItem(.closed(entry.origin), on: connection)
-      end(entry, .lost(entry.failure("connection reset")))
+      end(entry, .lost(entry.connectionFailure("connection reset")))
     }
   }
 
@@ -301,22 +301,22 @@ final class SimulatedClient {
       openStreams[position].held?.append(bytes)
     } else if let prefix = laggingKeyPrefix, !world.isFaultFree, bytes.text.contains(prefix) {
       laggingKeyPrefix = nil
-      hold(bytes, at: position, milliseconds: Self.holdMillisecondsMax)
-    } else if options.streamsLag, !world.isFaultFree, random.chance(world.plan.streamDelayRate) {
-      let longest = [200, 200, 4_000, Self.holdMillisecondsMax][random.below(4)]
-      hold(bytes, at: position, milliseconds: 1 + random.below(longest))
+      delayMessage(bytes, at: position, milliseconds: Self.holdMillisecondsMax)
+    } else if options.streamsLag, !world.isFaultFree, random.randomBool(world.plan.streamDelayRate) {
+      let longest = [200, 200, 4_000, Self.holdMillisecondsMax][random.randomBelow(4)]
+      delayMessage(bytes, at: position, milliseconds: 1 + random.randomBelow(longest))
     } else {
       handle(.received(openStreams[position].id, bytes))
     }
   }
 
-  private func hold(_ bytes: Bytes, at position: Int, milliseconds: Int) {
+  private func delayMessage(_ bytes: Bytes, at position: Int, milliseconds: Int) {
     openStreams[position].held = [bytes]
     world.queue.schedule(
       .client(number, .released(openStreams[position].id)), after: .milliseconds(milliseconds))
   }
 
-  private func release(_ id: ClientCore.Stream) {
+  private func deliverDelayedMessages(_ id: ClientCore.StreamID) {
     guard let position = streamIndex(of: id), let held = openStreams[position].held else { return }
     openStreams[position].held = nil
     for bytes in held { handle(.received(id, bytes)) }
@@ -330,7 +330,7 @@ extension SimulatedClient.OpenStream {
 
   fileprivate var endpoint: String { "m\(host + 1)" }
 
-  fileprivate func failure(_ reason: String) -> ConnectionFailure {
+  fileprivate func connectionFailure(_ reason: String) -> ConnectionFailure {
     ConnectionFailure(endpoint: endpoint, reason: reason)
   }
 }
@@ -344,7 +344,7 @@ extension SimulatedClient.Input {
   }
 }
 
-extension Method {
+extension RPCMethod {
   /// Converts the methods that simulated clients call.
   fileprivate init(_ path: MethodPath) {
     switch path {

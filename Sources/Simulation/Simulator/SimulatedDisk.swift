@@ -53,10 +53,10 @@ final class SimulatedDisk: Disk {
     private func persistRandomSectors(_ random: inout PRNG) {
       guard isLengthDirty || !dirty.isEmpty else { return }
       if isLengthDirty {
-        setDurableLength(random.chance(Ratio(1, in: 2)) ? current.count : durable.count)
+        setDurableLength(random.randomBool(Probability(1, in: 2)) ? current.count : durable.count)
       }
-      let survivalRate = Ratio(UInt64(random.below(5)), in: 4)
-      for sector in dirty.sorted() where random.chance(survivalRate) { persistSector(sector) }
+      let survivalRate = Probability(UInt64(random.randomBelow(5)), in: 4)
+      for sector in dirty.sorted() where random.randomBool(survivalRate) { persistSector(sector) }
       dirty = []
       isLengthDirty = false
     }
@@ -84,7 +84,7 @@ final class SimulatedDisk: Disk {
     var durable: [String: Inode] = [:]
     var changes: [DirectoryChange] = []
 
-    mutating func change(_ change: DirectoryChange) {
+    mutating func applyChange(_ change: DirectoryChange) {
       Directory.apply(change, to: &current)
       changes.append(change)
     }
@@ -95,7 +95,7 @@ final class SimulatedDisk: Disk {
     }
 
     mutating func crash(_ random: inout PRNG) {
-      for change in changes.prefix(random.below(changes.count + 1)) {
+      for change in changes.prefix(random.randomBelow(changes.count + 1)) {
         Directory.apply(change, to: &durable)
       }
       current = durable
@@ -125,7 +125,7 @@ final class SimulatedDisk: Disk {
   var capacityBytes = Int.max
   /// The number of upcoming syncs that fail, each persisting an arbitrary subset of its data.
   var syncsToFail = 0
-  var misbehavior: Simulation.Misbehavior?
+  var misbehavior: StoreSimulation.EnvironmentBug?
   /// The earlier state of the disk that `diskSwapped` restores.
   private var earlySnapshot: [String: Directory]?
   private var crashes = 0
@@ -157,11 +157,11 @@ final class SimulatedDisk: Disk {
       for inode in inodes { inode.crash(&random) }
       directories[name]?.crash(&random)
     }
-    if misbehavior == .diskSwapped { swapDisks() }
+    if misbehavior == .diskSwapped { restoreOldContentIfDue() }
   }
 
   /// After the third crash, restores the content from the first crash.
-  private func swapDisks() {
+  private func restoreOldContentIfDue() {
     crashes += 1
     if crashes == 1 { earlySnapshot = copy(directories) }
     if crashes == 3, let earlySnapshot { directories = copy(earlySnapshot) }
@@ -189,7 +189,7 @@ final class SimulatedDisk: Disk {
 
   // MARK: - Mapping and damage
 
-  func map(_ path: FilePath) -> MemoryFile? {
+  func memoryMap(_ path: FilePath) -> MemoryFile? {
     guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return nil }
     let mapping = inode.mapping ?? MemoryFile(inode.current)
     inode.mapping = mapping
@@ -197,7 +197,7 @@ final class SimulatedDisk: Disk {
   }
 
   /// Changes a file durably, without the member's knowledge.
-  func alter(_ path: FilePath, _ change: (inout [UInt8]) -> Void) {
+  func tamperWithFile(_ path: FilePath, _ change: (inout [UInt8]) -> Void) {
     guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return }
     change(&inode.current)
     inode.durable = inode.current
@@ -205,7 +205,7 @@ final class SimulatedDisk: Disk {
   }
 
   func delete(_ path: FilePath) {
-    directories[directory(of: path)]?.change(.remove(name(of: path)))
+    directories[directory(of: path)]?.applyChange(.remove(name(of: path)))
   }
 
   // MARK: - Submissions
@@ -238,7 +238,7 @@ final class SimulatedDisk: Disk {
     case .create(let path, let size): try create(path, size)
     case .write(let path, let offset, let bytes):
       let inode = try inode(path)
-      if Int(offset) + bytes.count > inode.current.count { try reserve(bytes.count, path) }
+      if Int(offset) + bytes.count > inode.current.count { try reserveSpace(bytes.count, path) }
       inode.write(bytes, at: Int(offset))
     case .sync(let path):
       let inode = try inode(path)
@@ -254,14 +254,14 @@ final class SimulatedDisk: Disk {
       let moved = try inode(source)
       if directory(of: source) == directory(of: target) {
         // A single journal transaction, so the rename is atomic.
-        directories[directory(of: source)]?.change(.move(name(of: source), to: name(of: target)))
+        directories[directory(of: source)]?.applyChange(.move(name(of: source), to: name(of: target)))
       } else {
-        directories[directory(of: source)]?.change(.remove(name(of: source)))
-        directories[directory(of: target)]?.change(.set(name(of: target), moved))
+        directories[directory(of: source)]?.applyChange(.remove(name(of: source)))
+        directories[directory(of: target)]?.applyChange(.set(name(of: target), moved))
       }
     case .remove(let path):
       _ = try inode(path)
-      directories[directory(of: path)]?.change(.remove(name(of: path)))
+      directories[directory(of: path)]?.applyChange(.remove(name(of: path)))
     }
   }
 
@@ -274,14 +274,14 @@ final class SimulatedDisk: Disk {
 
   private func create(_ path: FilePath, _ size: Int) throws(DiskError) {
     guard directories[directory(of: path)] != nil else { throw .notFound(path) }
-    try reserve(size, path)
+    try reserveSpace(size, path)
     let inode = Inode()
     inode.current = Array(repeating: 0, count: size)
     inode.isLengthDirty = true
-    directories[directory(of: path)]?.change(.set(name(of: path), inode))
+    directories[directory(of: path)]?.applyChange(.set(name(of: path), inode))
   }
 
-  private func reserve(_ bytes: Int, _ path: FilePath) throws(DiskError) {
+  private func reserveSpace(_ bytes: Int, _ path: FilePath) throws(DiskError) {
     let used = directories.values.reduce(0) { sum, directory in
       directory.current.values.reduce(sum) { $0 + $1.current.count }
     }

@@ -18,7 +18,7 @@ final class SimulatedHost {
   /// ignored.
   var incarnation = 0
   /// Survives a process exit, but not a power loss.
-  var appliedMark: AppliedMark?
+  var appliedMark: AppliedEntryMark?
   var preRestartState = PreRestartState()
   /// While the process is paused, its events are queued and its clocks keep running.
   var isPaused = false
@@ -53,8 +53,8 @@ final class SimulatedHost {
     self.number = number
     id = NodeID(UInt64(number) + 1)
     disk = SimulatedDisk(random: random.fork())
-    clockOffset = .milliseconds(random.below(1_000_000))
-    wallOffset = 1_767_225_600_000 + Int64(random.below(10_000))
+    clockOffset = .milliseconds(random.randomBelow(1_000_000))
+    wallOffset = 1_767_225_600_000 + Int64(random.randomBelow(10_000))
     configuration = MemberConfiguration(
       id: id, clusterID: 0xC1,
       initialMembers: (0..<plan.memberCount).map { number in
@@ -74,8 +74,8 @@ final class SimulatedHost {
     member?.peers.members.contains { $0.id == other.id.value } ?? (repair != nil)
   }
 
-  func time(at now: Instant) -> Moment {
-    Moment(
+  func time(at now: Instant) -> ClockReading {
+    ClockReading(
       instant: now + clockOffset,
       wall: WallTime(milliseconds: wallOffset + now.nanoseconds / 1_000_000))
   }
@@ -84,7 +84,7 @@ final class SimulatedHost {
 extension SimulationWorld {
   // MARK: - Processes
 
-  func start(_ number: Int) {
+  func startMember(_ number: Int) {
     let host = hosts[number]
     guard !host.isRunning, !host.isVacant else { return }
     host.incarnation += 1
@@ -93,31 +93,31 @@ extension SimulationWorld {
     host.isDiskBusy = false
     host.isResumeScheduled = false
     host.effectsBeforeCrash = nil
-    if changesKeys { host.configuration.encryption = SimulatedKey.encryption(&random) }
-    if !isFaultFree, random.chance(Ratio(1, in: changesKeys ? 3 : 10)) {
-      host.disk.operationsBeforeCrash = random.below(changesKeys ? 40 : 8)
+    if changesKeys { host.configuration.encryption = SimulatedEncryptionKey.randomEncryption(&random) }
+    if !isFaultFree, random.randomBool(Probability(1, in: changesKeys ? 3 : 10)) {
+      host.disk.operationsBeforeCrash = random.randomBelow(changesKeys ? 40 : 8)
     }
     do throws(MemberError) {
       host.member = try StoreMember.recover(
         host.configuration, disk: host.disk, time: host.time(at: queue.now), seed: random.next(),
-        mark: host.appliedMark, map: { [disk = host.disk] in disk.map($0) })
+        mark: host.appliedMark, map: { [disk = host.disk] in disk.memoryMap($0) })
       host.disk.operationsBeforeCrash = nil
     } catch {
       recoveryFailed(host, error)
       return
     }
-    host.preRestartState.started()
+    host.preRestartState.recordStart()
     counters.starts += 1
     trace.add(UInt64(number) << 8 | 1)
     queue.schedule(.tick(host: number, incarnation: host.incarnation), after: plan.heartbeat)
     for peer in hosts.indices where peer != number { scheduleConnect(number, peer) }
-    sendFirstCalls(number)
+    sendCallsAfterRestart(number)
     deliver(host, .started)
   }
 
   private func recoveryFailed(_ host: SimulatedHost, _ error: MemberError) {
     if let corruption, corruption.victim === host, let part = error.damagedPart {
-      return corruption.repair(part)
+      return corruption.startRepair(part)
     }
     // A crash during recovery and a full disk are injected faults.
     guard error.isSimulated else {
@@ -126,16 +126,16 @@ extension SimulationWorld {
     }
     host.disk.crash()
     host.appliedMark = nil
-    host.preRestartState.ended(losingPower: true)
+    host.preRestartState.recordExit(losingPower: true)
     queue.schedule(.start(host: host.number), after: .milliseconds(500))
   }
 
   /// Kills the process. Half of the time, the machine also loses power and its unsynced data.
-  func crash(_ number: Int) {
-    end(number, losingPower: random.chance(Ratio(1, in: 2)))
+  func crashMember(_ number: Int) {
+    endMemberProcess(number, losingPower: random.randomBool(Probability(1, in: 2)))
   }
 
-  private func end(_ number: Int, losingPower: Bool) {
+  private func endMemberProcess(_ number: Int, losingPower: Bool) {
     let host = hosts[number]
     guard host.isRunning else { return }
     host.repair = nil
@@ -143,7 +143,7 @@ extension SimulationWorld {
     counters.crashes += 1
     host.member = nil
     host.incarnation += 1
-    host.preRestartState.ended(losingPower: losingPower)
+    host.preRestartState.recordExit(losingPower: losingPower)
     if losingPower {
       host.appliedMark = nil
       host.disk.crash()
@@ -154,10 +154,10 @@ extension SimulationWorld {
     for connection in connections.indices where connections[connection].host == number {
       closeFromHost(connection)
     }
-    queue.schedule(.start(host: number), after: .milliseconds(50 + random.below(2_500)))
+    queue.schedule(.start(host: number), after: .milliseconds(50 + random.randomBelow(2_500)))
   }
 
-  func tick(_ number: Int, _ incarnation: Int) {
+  func tickMember(_ number: Int, _ incarnation: Int) {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     queue.schedule(.tick(host: number, incarnation: incarnation), after: plan.heartbeat)
@@ -166,14 +166,14 @@ extension SimulationWorld {
     deliver(host, .tick)
   }
 
-  func resume(_ number: Int, _ incarnation: Int) {
+  func resumeMember(_ number: Int, _ incarnation: Int) {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     host.isResumeScheduled = false
     deliver(host, .resume)
   }
 
-  func unpause(_ number: Int) {
+  func unpauseMember(_ number: Int) {
     let host = hosts[number]
     guard host.isPaused else { return }
     host.isPaused = false
@@ -199,7 +199,7 @@ extension SimulationWorld {
     let incarnation = host.incarnation
     for effect in effects {
       if let remaining = host.effectsBeforeCrash {
-        if remaining == 0 { crash(host.number) }
+        if remaining == 0 { crashMember(host.number) }
         host.effectsBeforeCrash = remaining - 1
       }
       guard host.incarnation == incarnation else { return }
@@ -218,7 +218,7 @@ extension SimulationWorld {
       let compacted = host.member?.compactRevision
     else { return }
     while Int64(revisionTimes.count) <= revision { revisionTimes.append(queue.now) }
-    retention.compacted(through: compacted, at: queue.now, creationTimes: revisionTimes)
+    retention.checkCompaction(through: compacted, at: queue.now, creationTimes: revisionTimes)
     violations += retention.violations
   }
 
@@ -245,7 +245,7 @@ extension SimulationWorld {
       guard let revision = host.member?.revision, let stats = host.member?.stats else { return }
       host.preRestartState.record(revision: revision, stats: stats)
     case .reply(let batch):
-      reply(batch, from: host)
+      sendReplies(batch, from: host)
     case .password: violations.append("a password is checked, though no client has one")
     case .report(let report):
       handleReport(report, from: host)
@@ -273,7 +273,7 @@ extension SimulationWorld {
     case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
       break
     case .segmentReceived(let segment, let file):
-      if let mapping = host.disk.map(file) { host.member?.mapReceived(segment, to: mapping) }
+      if let mapping = host.disk.memoryMap(file) { host.member?.mapReceivedSegment(segment, to: mapping) }
     case .stallChanged(let stall):
       guard stall == .ownDisk else { return }
       // A real member rejects its clients' calls, and they switch to another member.
@@ -294,7 +294,7 @@ extension SimulationWorld {
   private func mapSegments(of host: SimulatedHost) {
     guard let segments = host.member?.mappableSegments else { return }
     for (segment, file) in segments {
-      if let mapping = host.disk.map(file) { _ = host.member?.map(segment, to: mapping) }
+      if let mapping = host.disk.memoryMap(file) { _ = host.member?.mapSegment(segment, to: mapping) }
     }
   }
 
@@ -314,7 +314,7 @@ extension SimulationWorld {
     case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack, .damaged, .diverged:
       violations.append("m\(host.number + 1) stops without cause: \(reason)")
     }
-    end(host.number, losingPower: false)
+    endMemberProcess(host.number, losingPower: false)
   }
 
   // MARK: - Disks
@@ -329,11 +329,11 @@ extension SimulationWorld {
       return
     }
     host.isDiskBusy = true
-    var delay = Duration.microseconds(5 + random.below(40))
+    var delay = Duration.microseconds(5 + random.randomBelow(40))
     switch operation {
     case .sync, .syncDirectory:
-      delay = .microseconds(200 + random.below(2_000))
-      if random.chance(Ratio(1, in: 200)) { delay = .milliseconds(20 + random.below(100)) }
+      delay = .microseconds(200 + random.randomBelow(2_000))
+      if random.randomBool(Probability(1, in: 200)) { delay = .milliseconds(20 + random.randomBelow(100)) }
       delay += host.syncDelay
       if case .sync(let file) = operation, file.directory == host.configuration.wal.directory {
         delay += host.logSyncDelay
@@ -344,7 +344,7 @@ extension SimulationWorld {
     queue.schedule(.disk(host: host.number, incarnation: host.incarnation), at: start + delay)
   }
 
-  func runDisk(_ number: Int, _ incarnation: Int) {
+  func runNextDiskOperation(_ number: Int, _ incarnation: Int) {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     host.isDiskBusy = false

@@ -2,13 +2,13 @@ import Base
 import StoreServerCore
 
 /// A fake cipher. It hides nothing, but sealed data opens only with the same key and context.
-struct SimulatedKey: EncryptionKey {
+struct SimulatedEncryptionKey: EncryptionKey {
   let name: UInt64
 
   /// Returns the keys for one start of a member: one of two keys encrypts, or none does.
-  static func encryption(_ random: inout PRNG) -> Encryption {
-    let keys = [SimulatedKey(name: 1), SimulatedKey(name: 2)]
-    return Encryption(current: (keys + [nil])[random.below(3)], previous: keys)
+  static func randomEncryption(_ random: inout PRNG) -> EncryptionAtRest {
+    let keys = [SimulatedEncryptionKey(name: 1), SimulatedEncryptionKey(name: 2)]
+    return EncryptionAtRest(current: (keys + [nil])[random.randomBelow(3)], previous: keys)
   }
 
   func seal(_ plain: Bytes, context: Bytes) -> Bytes {

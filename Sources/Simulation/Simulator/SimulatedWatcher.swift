@@ -19,17 +19,17 @@ extension SimulationWorld {
   func openWatch(_ number: Int) {
     let hosts = Array(hosts.indices)
     watchers[number].client = SimulatedClient(
-      world: self, SimulatedClient.Options(hosts: hosts, first: random.below(hosts.count)),
+      world: self, SimulatedClient.Options(hosts: hosts, first: random.randomBelow(hosts.count)),
       random: random.fork()
     ) { [unowned self] report in
       guard case .delivered(_, let result) = report else { return }
       recordDelivery(result, to: number)
     }
-    watch(number, from: 1)
+    startWatch(number, from: 1)
     queue.schedule(.moveWatch(watcher: number), after: .milliseconds(500))
   }
 
-  private func watch(_ number: Int, from revision: Int64) {
+  private func startWatch(_ number: Int, from revision: Int64) {
     watchers[number].nextWatch += 1
     var request = watchers[number].request
     request.startRevision = revision
@@ -37,12 +37,12 @@ extension SimulationWorld {
   }
 
   /// Periodically breaks a watcher's connections, so that every member serves part of each watch.
-  func moveWatch(_ number: Int) {
+  func forceWatchReconnect(_ number: Int) {
     guard !isFaultFree else { return }
     watchers[number].client?.breakConnections()
     queue.schedule(
       .moveWatch(watcher: number),
-      after: .milliseconds(200 + watchers[number].random.below(6_000)))
+      after: .milliseconds(200 + watchers[number].random.randomBelow(6_000)))
   }
 
   private func recordDelivery(_ result: Result<WatchBatch, StoreError>, to number: Int) {
@@ -55,8 +55,8 @@ extension SimulationWorld {
           at: queue.now, events: batch.events,
           progress: batch.isProgress ? batch.header.revision : nil))
     case .failure(.compacted(let oldest)):
-      history.watches[number].runs.append(WatchRecord.Run(start: oldest))
-      watch(number, from: oldest)
+      history.watches[number].runs.append(WatchRecord.ContiguousDeliveries(start: oldest))
+      startWatch(number, from: oldest)
     case .failure(let error):
       violations.append("watcher \(number) is cancelled: \(error)")
     }

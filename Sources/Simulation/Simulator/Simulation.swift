@@ -7,7 +7,7 @@ import WAL
 
 /// Runs real members with simulated clocks, disks, networks and clients. A seed always produces the
 /// same run.
-public enum Simulation {
+public enum StoreSimulation {
   /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
     public var starts = 0
@@ -50,7 +50,7 @@ public enum Simulation {
   }
 
   /// Deliberately incorrect behavior of the environment, which the checkers must detect.
-  public enum Misbehavior: Hashable, Sendable, CaseIterable {
+  public enum EnvironmentBug: Hashable, Sendable, CaseIterable {
     /// The disk acknowledges syncs without performing them.
     case syncsLost
     /// Linearizable reads are silently changed to serializable.
@@ -95,7 +95,7 @@ public enum Simulation {
   public static func run(seed: UInt64, plantedBug name: String) -> Report {
     let world =
       accessBugs.contains(name)
-      ? accessWorld(seed: seed) : world(seed: seed, replacesMembers: seed % 3 == 0)
+      ? makeAccessWorld(seed: seed) : makeWorld(seed: seed, replacesMembers: seed % 3 == 0)
     world.clientBug = ClientPlantedBug(rawValue: name)
     for host in world.hosts {
       host.configuration.raftBug = RaftPlantedBug(rawValue: name)
@@ -106,40 +106,40 @@ public enum Simulation {
   }
 
   /// Runs one seed deterministically. Without `misbehavior`, every third seed replaces members.
-  public static func run(seed: UInt64, misbehavior: Misbehavior? = nil) -> Report {
+  public static func run(seed: UInt64, misbehavior: EnvironmentBug? = nil) -> Report {
     guard misbehavior == nil else {
       return run(SimulationWorld(seed: seed, misbehavior: misbehavior), seed)
     }
-    return run(world(seed: seed, replacesMembers: seed % 3 == 0), seed)
+    return run(makeWorld(seed: seed, replacesMembers: seed % 3 == 0), seed)
   }
 
   /// Runs one seed in which members lose their disks, get older ones or are removed, and are
   /// replaced.
   public static func runReplacingMembers(seed: UInt64) -> Report {
-    run(world(seed: seed, replacesMembers: true), seed)
+    run(makeWorld(seed: seed, replacesMembers: true), seed)
   }
 
   /// Runs one seed in which users contend for a lock and lose permissions.
-  public static func runAccess(seed: UInt64) -> Report { run(accessWorld(seed: seed), seed) }
+  public static func runAccessScenario(seed: UInt64) -> Report { run(makeAccessWorld(seed: seed), seed) }
 
-  private static func accessWorld(seed: UInt64) -> SimulationWorld {
+  private static func makeAccessWorld(seed: UInt64) -> SimulationWorld {
     let world = SimulationWorld(seed: seed, misbehavior: nil)
     world.access = AccessScenario(in: world)
     return world
   }
 
-  private static func world(seed: UInt64, replacesMembers: Bool) -> SimulationWorld {
+  private static func makeWorld(seed: UInt64, replacesMembers: Bool) -> SimulationWorld {
     var random = PRNG(seed: seed)
     var plan = FaultPlan(random: &random)
     if replacesMembers { plan.memberCount = 3 }
     let world = SimulationWorld(plan: plan, random: random, misbehavior: nil)
-    if replacesMembers { world.administrator = Administrator(of: world) }
+    if replacesMembers { world.administrator = SimulatedAdministrator(of: world) }
     if seed % 3 == 1, !replacesMembers, plan.memberCount > 1 {
-      world.corruption = Corruption(of: world)
+      world.corruption = CorruptionScenario(of: world)
     }
     if seed % 4 == 1 {
       let isRescue = seed % 8 == 5 && plan.memberCount > 1
-      world.disaster = DisasterRecovery(isRescue ? .rescue : .restore, of: world)
+      world.disaster = DisasterRecoveryScenario(isRescue ? .rescue : .restore, of: world)
     }
     if seed % 4 == 2 { world.diskScenario = .allSlow }
     if seed % 4 == 3, plan.memberCount > 1 { world.diskScenario = .oneHung }

@@ -69,7 +69,7 @@ public struct SimulationCommand: Sendable {
     }
     let planted = values.text("planted")
     if !planted.isEmpty { return findPlantedBugs(planted, range) }
-    var options = ControlSimulation.Options()
+    var options = ControlPlaneSimulation.Options()
     options.isFaultFree = values.boolean("undisturbed")
     if values.boolean("verbose") { options.log = { printLine($0) } }
     return runSimulations(
@@ -80,30 +80,30 @@ public struct SimulationCommand: Sendable {
   /// Returns 0 if every seed passes all checks, and 1 otherwise.
   private func runSimulations(
     _ scenario: Scenario, workloadScenario: String?, _ range: SeedRange,
-    _ options: ControlSimulation.Options
+    _ options: ControlPlaneSimulation.Options
   ) -> Int32 {
     var failed = 0
-    var histories: [Simulation.Counters] = []
+    var histories: [StoreSimulation.Counters] = []
     for seed in range.seeds where scenario.includes(.store) {
-      let report = Simulation.run(seed: seed)
+      let report = StoreSimulation.run(seed: seed)
       histories.append(report.counters)
       if printViolations(report.violations, "store", seed, report.trace) { failed += 1 }
     }
-    if !histories.isEmpty { summarize(histories) }
+    if !histories.isEmpty { printSummary(histories) }
     for seed in range.seeds where scenario.includes(.members) {
-      let report = Simulation.runReplacingMembers(seed: seed)
+      let report = StoreSimulation.runReplacingMembers(seed: seed)
       if printViolations(report.violations, "members", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.access) {
-      let report = Simulation.runAccess(seed: seed)
+      let report = StoreSimulation.runAccessScenario(seed: seed)
       if printViolations(report.violations, "access", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.controlPlane) {
-      let report = ControlSimulation.run(seed: seed, options: options)
+      let report = ControlPlaneSimulation.run(seed: seed, options: options)
       if printViolations(report.violations, "control-plane", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.workloads) {
-      let workloadScenario = workloadScenario ?? WorkloadSimulation.scenario(of: seed)
+      let workloadScenario = workloadScenario ?? WorkloadSimulation.defaultScenarioName(of: seed)
       let report = WorkloadSimulation.run(scenario: workloadScenario, seed: seed, options: options)
       if printViolations(
         report.violations, "workloads story \(workloadScenario)", seed, report.trace)
@@ -121,14 +121,14 @@ public struct SimulationCommand: Sendable {
       lifecycles.append(report)
       if printViolations(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
     }
-    if !lifecycles.isEmpty { summarize(lifecycles) }
-    if scenario.includes(.history) { failed += runHistories(range) }
+    if !lifecycles.isEmpty { printSummary(lifecycles) }
+    if scenario.includes(.history) { failed += runHistorySimulations(range) }
     printLine("\(range.count) seeds starting at \(range.first), \(failed) failed")
     return failed == 0 ? 0 : 1
   }
 
   /// Returns the number of seeds that fail.
-  private func runHistories(_ range: SeedRange) -> Int {
+  private func runHistorySimulations(_ range: SeedRange) -> Int {
     let reports = range.seeds.map(HistorySimulation.run)
     func sum(_ count: (HistorySimulation.Report) -> Int) -> Int { reports.map(count).reduce(0, +) }
     printLine(
@@ -139,8 +139,8 @@ public struct SimulationCommand: Sendable {
     }
   }
 
-  private func summarize(_ histories: [Simulation.Counters]) {
-    func sum(_ counter: (Simulation.Counters) -> Int) -> Int { histories.map(counter).reduce(0, +) }
+  private func printSummary(_ histories: [StoreSimulation.Counters]) {
+    func sum(_ counter: (StoreSimulation.Counters) -> Int) -> Int { histories.map(counter).reduce(0, +) }
     printLine(
       "store: \(sum(\.responses)) responses, \(sum(\.crashes)) crashes, \(sum(\.replacements)) "
         + "members replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "
@@ -149,7 +149,7 @@ public struct SimulationCommand: Sendable {
         + "(\(sum(\.damagedReads)) found by reads, \(sum(\.repairs)) repaired from a peer)")
   }
 
-  private func summarize(_ reports: [LifecycleSimulation.Report]) {
+  private func printSummary(_ reports: [LifecycleSimulation.Report]) {
     func sum(_ count: (LifecycleSimulation.Report) -> Int) -> Int {
       reports.map(count).reduce(0, +)
     }
@@ -176,10 +176,10 @@ public struct SimulationCommand: Sendable {
           + "use a debug build, or build with KEELSON_PLANTED_BUGS=1")
       return 2
     }
-    let controlPlaneBugs = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-    let known = Simulation.plantedBugs + controlPlaneBugs + LifecycleSimulation.plantedBugs
+    let controlPlaneBugs = ControlPlaneSimulation.plantedBugs + WorkloadSimulation.plantedBugs
+    let known = StoreSimulation.plantedBugs + controlPlaneBugs + LifecycleSimulation.plantedBugs
     let groups = [
-      "all": known, "store": Simulation.plantedBugs, "control-plane": controlPlaneBugs,
+      "all": known, "store": StoreSimulation.plantedBugs, "control-plane": controlPlaneBugs,
       "lifecycle": LifecycleSimulation.plantedBugs,
     ]
     let bugs = groups[name] ?? known.filter { $0 == name }
@@ -209,21 +209,21 @@ public struct SimulationCommand: Sendable {
 
   /// Returns the first violation in a run with this bug, or nil if the checkers find none.
   private func violation(of bug: String, seed: UInt64) -> String? {
-    if Simulation.plantedBugs.contains(bug) {
-      return Simulation.run(seed: seed, plantedBug: bug).violations.first
+    if StoreSimulation.plantedBugs.contains(bug) {
+      return StoreSimulation.run(seed: seed, plantedBug: bug).violations.first
     }
     if LifecycleSimulation.plantedBugs.contains(bug) {
       // A seed that fails without the bug would prove nothing.
       let violation = LifecycleSimulation.run(seed: seed, plantedBug: bug).violations.first
       return violation.flatMap { LifecycleSimulation.run(seed: seed).violations.isEmpty ? $0 : nil }
     }
-    var options = ControlSimulation.Options()
+    var options = ControlPlaneSimulation.Options()
     options.plantBug(bug)
-    if let workloadScenario = WorkloadSimulation.scenario(finding: bug) {
+    if let workloadScenario = WorkloadSimulation.scenarioName(finding: bug) {
       return WorkloadSimulation.run(scenario: workloadScenario, seed: seed, options: options)
         .violations.first
     }
-    return ControlSimulation.run(seed: seed, options: options).violations.first
+    return ControlPlaneSimulation.run(seed: seed, options: options).violations.first
   }
 }
 

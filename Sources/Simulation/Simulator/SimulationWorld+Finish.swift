@@ -7,38 +7,38 @@ extension SimulationWorld {
   // MARK: - Hashes of states
 
   /// Requests the state hash of every member, as etcd's corruption check does.
-  func sample() {
+  func requestStateHashes() {
     for host in hosts where host.member != nil {
       let connection = openConnection(.prober, to: host.number)
       let origin = nextOrigin(on: connection)
       let body = HashKVRequest(revision: 0).encoded
       sendItem(.request(origin, .hashKV, nil, body: body), on: connection)
     }
-    if misbehavior == .historyCut, random.chance(Ratio(1, in: 4)) {
+    if misbehavior == .historyCut, random.randomBool(Probability(1, in: 4)) {
       sendCompaction(to: max(1, knownRevision - 1))
     }
-    if !isFaultFree { queue.schedule(.sample, after: .milliseconds(300 + random.below(700))) }
+    if !isFaultFree { queue.schedule(.sample, after: .milliseconds(300 + random.randomBelow(700))) }
   }
 
   /// Requests a compaction from a random member, without waiting for the result.
   func compact(at revision: Int64) {
-    retention.recordRequest(revision)
+    retention.recordCompactionRequest(revision)
     sendCompaction(to: revision)
   }
 
   private func sendCompaction(to revision: Int64) {
-    let connection = openConnection(.unowned, to: random.below(hosts.count))
+    let connection = openConnection(.unowned, to: random.randomBelow(hosts.count))
     let origin = nextOrigin(on: connection)
     let body = CompactionRequest(revision: revision).encoded
     sendItem(.request(origin, .compact, nil, body: body), on: connection)
   }
 
-  func proberReceived(_ connection: Int, _ reply: Reply) {
+  func handleStateHashReply(_ connection: Int, _ reply: Reply) {
     guard case .message(_, let bytes, _) = reply else { return }
     do {
       let response = try HashKVResponse(decoding: bytes)
       states.add(
-        StateChecker.Sample(
+        StateHashChecker.HashSample(
           member: hosts[connections[connection].host].id,
           compactRevision: response.compactRevision, revision: response.hashRevision,
           hash: response.hash))
@@ -53,7 +53,7 @@ extension SimulationWorld {
 
   /// Checks after the faults that every member serves, no acknowledged write is lost, and the
   /// history is linearizable.
-  func finish() {
+  func runFinalChecks() {
     guard violations.isEmpty else { return }
     for host in hosts {
       guard host.member != nil else {
@@ -73,10 +73,10 @@ extension SimulationWorld {
       if case .range(let response) = call(.range(all), at: number) { end = response }
     }
     guard violations.isEmpty, let end else { return }
-    sample()
+    requestStateHashes()
     runUntil(queue.now + .seconds(3)) { false }
     checkRetention()
-    check(end)
+    checkClientHistory(end)
   }
 
   /// Checks that members have compacted on time, if there were no faults for long enough.
@@ -95,7 +95,7 @@ extension SimulationWorld {
   func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
     guard violations.isEmpty else { return nil }
     users[0].client?.stop()
-    users[0].client = client(of: 0, using: [host], within: .seconds(15))
+    users[0].client = makeClient(of: 0, using: [host], within: .seconds(15))
     startCall(request, by: 0)
     let operation = history.operations.count - 1
     runUntil(queue.now + .seconds(16)) { [unowned self] in users[0].pending == nil }
@@ -110,7 +110,7 @@ extension SimulationWorld {
     return nil
   }
 
-  private func check(_ end: RangeResponse) {
+  private func checkClientHistory(_ end: RangeResponse) {
     violations += AcknowledgedWriteChecker.check(history.operations, end: end)
     let order = LinearizabilityChecker.check(history)
     counters.searchSteps = order.steps
@@ -130,19 +130,19 @@ extension SimulationWorld {
     for operation in history.operations {
       switch (operation.request, operation.outcome) {
       case (.leaseGrant(let request), .answered):
-        leases.granted(request.id, seconds: request.ttl, startedAt: operation.startedAt)
+        leases.recordGrant(request.id, seconds: request.ttl, startedAt: operation.startedAt)
       case (.leaseRevoke(let request), _):
-        leases.revoked(request.id, startedAt: operation.startedAt)
+        leases.recordRevocation(request.id, startedAt: operation.startedAt)
       default: break
       }
     }
-    for renewal in renewals { leases.renewed(renewal.lease, startedAt: renewal.began) }
+    for renewal in renewals { leases.recordRenewal(renewal.lease, startedAt: renewal.began) }
     for operation in history.operations {
       switch (operation.request, operation.outcome) {
       case (.leaseTimeToLive(let request), .answered(.leaseTimeToLive(let timeToLive), let at)):
-        if timeToLive.ttl < 0 { leases.observedExpired(request.id, at: at) }
+        if timeToLive.ttl < 0 { leases.recordExpiry(request.id, at: at) }
       case (.put(let request), .refused(.leaseNotFound, let at)):
-        leases.observedExpired(request.lease, at: at)
+        leases.recordExpiry(request.lease, at: at)
       default: break
       }
     }
@@ -151,7 +151,7 @@ extension SimulationWorld {
         guard let revision = event.kv?.modRevision, let lease = order.leaseEnds[revision] else {
           continue
         }
-        leases.observedExpired(lease, at: delivery.at)
+        leases.recordExpiry(lease, at: delivery.at)
       }
     }
     counters.leaseEnds = order.leaseEnds.count

@@ -30,7 +30,7 @@ final class SimulationWorld {
     case saveBackup
     case corrupt
     case script(timer: Int)
-    case control(ControlCluster.ScheduledEvent)
+    case control(SimulatedControlPlane.ScheduledEvent)
   }
 
   /// A message or final status on a client's stream.
@@ -40,7 +40,7 @@ final class SimulationWorld {
   }
 
   let plan: FaultPlan
-  let misbehavior: Simulation.Misbehavior?
+  let misbehavior: StoreSimulation.EnvironmentBug?
   var queue = EventQueue<ScheduledEvent>()
   var random: PRNG
   var trace = TraceHash()
@@ -51,15 +51,15 @@ final class SimulationWorld {
   var clients: [SimulatedClient] = []
   /// The deliberate bug that is enabled in every client.
   var clientBug: ClientPlantedBug?
-  var users: [StoreUser]
+  var users: [SimulatedStoreUser]
   var watchers: [SimulatedWatcher]
   var history = ClientHistory()
   var renewals: [(lease: Int64, began: Instant)] = []
-  var states = StateChecker()
+  var states = StateHashChecker()
   var leaders = LeaderChecker()
   var retention: RetentionChecker
   var violations: [String] = []
-  var counters = Simulation.Counters()
+  var counters = StoreSimulation.Counters()
   /// Once set, no new fault and no ordinary call starts.
   var isFaultFree = false
   /// When the last fault ended.
@@ -70,25 +70,25 @@ final class SimulationWorld {
   /// When each revision was first applied.
   var revisionTimes: [Instant] = []
   /// The control plane that runs on the store, if any.
-  var control: ControlCluster?
+  var control: SimulatedControlPlane?
   /// Replaces members, in the runs that test replacement.
-  var administrator: Administrator?
-  var disaster: DisasterRecovery?
-  var corruption: Corruption?
+  var administrator: SimulatedAdministrator?
+  var disaster: DisasterRecoveryScenario?
+  var corruption: CorruptionScenario?
   var access: AccessScenario?
-  var diskScenario: DiskScenario?
+  var diskScenario: DiskFaultScenario?
   /// Whether the history has been checked. Later revisions are not recorded.
   var isHistoryChecked = false
   /// Whether each start of a member uses a randomly chosen encryption key, or none.
   var changesKeys = false
 
-  convenience init(seed: UInt64, misbehavior: Simulation.Misbehavior?) {
+  convenience init(seed: UInt64, misbehavior: StoreSimulation.EnvironmentBug?) {
     var random = PRNG(seed: seed)
     let plan = FaultPlan(random: &random)
     self.init(plan: plan, random: random, misbehavior: misbehavior)
   }
 
-  init(plan: FaultPlan, random: PRNG, misbehavior: Simulation.Misbehavior?) {
+  init(plan: FaultPlan, random: PRNG, misbehavior: StoreSimulation.EnvironmentBug?) {
     self.misbehavior = misbehavior
     var random = random
     let size = plan.memberCount
@@ -99,7 +99,7 @@ final class SimulationWorld {
       if misbehavior == .historyHoarded { host.configuration.limits.autoCompaction = .off }
     }
     links = (0..<size).map { _ in (0..<size).map { _ in SimulatedLink() } }
-    users = (0..<plan.clientCount).map { _ in StoreUser(random: random.fork()) }
+    users = (0..<plan.clientCount).map { _ in SimulatedStoreUser(random: random.fork()) }
     watchers = plan.watches.map { SimulatedWatcher(request: $0, random: random.fork()) }
     self.random = random
     retention = RetentionChecker(retention: plan.retention)
@@ -123,9 +123,9 @@ final class SimulationWorld {
     }
     queue.schedule(.heal, after: plan.faultTime)
     runUntil(Instant(nanoseconds: 0) + plan.faultTime + plan.healingTime) { false }
-    corruption?.finish()
-    administrator?.finish()
-    finish()
+    corruption?.waitForLastRepair()
+    administrator?.checkReplacementCompletes()
+    runFinalChecks()
   }
 
   /// Processes events until `end` or until a condition holds. Returns whether it holds.
@@ -142,9 +142,9 @@ final class SimulationWorld {
 
   private func handle(_ event: ScheduledEvent) {
     switch event {
-    case .tick(let host, let incarnation): tick(host, incarnation)
-    case .resume(let host, let incarnation): resume(host, incarnation)
-    case .disk(let host, let incarnation): runDisk(host, incarnation)
+    case .tick(let host, let incarnation): tickMember(host, incarnation)
+    case .resume(let host, let incarnation): resumeMember(host, incarnation)
+    case .disk(let host, let incarnation): runNextDiskOperation(host, incarnation)
     case .frame(let frame): deliverFrame(frame)
     case .disconnected(let host, let peer, let connection):
       detectDisconnect(at: host, of: peer, connection)
@@ -156,15 +156,15 @@ final class SimulationWorld {
     case .client(let client, let event): clients[client].handleScheduled(event)
     case .act(let user): runUser(user)
     case .openWatch(let watcher): openWatch(watcher)
-    case .moveWatch(let watcher): moveWatch(watcher)
+    case .moveWatch(let watcher): forceWatchReconnect(watcher)
     case .fault: injectFault()
-    case .start(let host): start(host)
-    case .unpause(let host): unpause(host)
-    case .heal: heal()
-    case .sample: sample()
-    case .administer: administrator?.advance()
-    case .corrupt: corruption?.advance()
-    case .script(let timer): access?.calls.fire(timer)
+    case .start(let host): startMember(host)
+    case .unpause(let host): unpauseMember(host)
+    case .heal: endFaults()
+    case .sample: requestStateHashes()
+    case .administer: administrator?.performNextStep()
+    case .corrupt: corruption?.scrubOrDamageFile()
+    case .script(let timer): access?.calls.fireTimer(timer)
     case .saveBackup: disaster?.saveBackup()
     case .control(let event): control?.handle(event)
     }

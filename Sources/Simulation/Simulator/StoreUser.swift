@@ -5,7 +5,7 @@ import StoreClientCore
 
 /// A simulated user of the real store client. It sends one call at a time, each with a unique
 /// value, and may also keep a lease alive.
-struct StoreUser {
+struct SimulatedStoreUser {
   var random: PRNG
   var client: SimulatedClient?
   var nextCall: UInt64 = 0
@@ -18,7 +18,7 @@ struct StoreUser {
     self.random = random
   }
 
-  mutating func newCall() -> StoreCallID {
+  mutating func nextCallID() -> StoreCallID {
     nextCall += 1
     return StoreCallID(nextCall)
   }
@@ -28,25 +28,25 @@ extension SimulationWorld {
   /// Runs one iteration of a user. Occasionally its process is replaced with a new one.
   func runUser(_ number: Int) {
     guard users[number].pending == nil, !isFaultFree else { return }
-    if users[number].client == nil || users[number].random.chance(Ratio(1, in: 20)) {
+    if users[number].client == nil || users[number].random.randomBool(Probability(1, in: 20)) {
       users[number].client?.stop()
       users[number].renewal = nil
-      users[number].client = client(
-        of: number, using: Array(hosts.indices), within: .milliseconds(500 + random.below(9_000)))
+      users[number].client = makeClient(
+        of: number, using: Array(hosts.indices), within: .milliseconds(500 + random.randomBelow(9_000)))
     }
     if !knownLeases.isEmpty, users[number].renewal == nil,
-      users[number].random.chance(Ratio(1, in: 8))
+      users[number].random.randomBool(Probability(1, in: 8))
     {
-      renew(knownLeases[users[number].random.below(knownLeases.count)], by: number)
+      renewLease(knownLeases[users[number].random.randomBelow(knownLeases.count)], by: number)
     }
     startCall(nextRequest(&users[number].random), by: number)
   }
 
-  func client(of number: Int, using hosts: [Int], within limit: Duration) -> SimulatedClient {
+  func makeClient(of number: Int, using hosts: [Int], within limit: Duration) -> SimulatedClient {
     SimulatedClient(
       world: self,
       SimulatedClient.Options(
-        hosts: hosts, first: random.below(hosts.count), requestTimeout: limit),
+        hosts: hosts, first: random.randomBelow(hosts.count), requestTimeout: limit),
       random: random.fork()
     ) { [unowned self] report in
       handleReport(report, by: number)
@@ -54,9 +54,9 @@ extension SimulationWorld {
   }
 
   func startCall(_ request: SimulatedRequest, by number: Int) {
-    if case .compact(let compaction) = request { retention.recordRequest(compaction.revision) }
-    history.operations.append(Operation(client: number, request: request, startedAt: queue.now))
-    let id = users[number].newCall()
+    if case .compact(let compaction) = request { retention.recordCompactionRequest(compaction.revision) }
+    history.operations.append(ClientOperation(client: number, request: request, startedAt: queue.now))
+    let id = users[number].nextCallID()
     users[number].pending = (id, history.operations.count - 1)
     counters.calls += 1
     users[number].client?.handle(.call(id, request.unary))
@@ -75,7 +75,7 @@ extension SimulationWorld {
   }
 
   private func scheduleNextCall(_ number: Int) {
-    queue.schedule(.act(user: number), after: .milliseconds(1 + users[number].random.below(120)))
+    queue.schedule(.act(user: number), after: .milliseconds(1 + users[number].random.randomBelow(120)))
   }
 
   // MARK: - Responses
@@ -96,7 +96,7 @@ extension SimulationWorld {
     switch result {
     case .success(let bytes):
       do throws(ProtobufError) {
-        let response = try request.response(bytes)
+        let response = try request.decodeResponse(bytes)
         history.operations[operation].outcome = .answered(response, at: queue.now)
         counters.responses += 1
         trackLeases(response, to: request)
@@ -127,9 +127,9 @@ extension SimulationWorld {
 
   // MARK: - Leases
 
-  private func renew(_ lease: Int64, by number: Int) {
-    let id = users[number].newCall()
-    users[number].renewal = (id, lease, queue.now, 1 + users[number].random.below(4))
+  private func renewLease(_ lease: Int64, by number: Int) {
+    let id = users[number].nextCallID()
+    users[number].renewal = (id, lease, queue.now, 1 + users[number].random.randomBelow(4))
     users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 

@@ -7,17 +7,17 @@ extension SimulationWorld {
   /// Returns a client's next request. Every value is written only once, so a value identifies its
   /// write.
   func nextRequest(_ random: inout PRNG) -> SimulatedRequest {
-    let key = Bytes("k\(random.below(6))")
-    switch random.below(100) {
+    let key = Bytes("k\(random.randomBelow(6))")
+    switch random.randomBelow(100) {
     case 0..<34: return .put(nextPut(key, &random))
     case 34..<50: return .transaction(nextTransaction(key, &random))
     case 50..<57: return .deleteRange(nextDeletion(key, &random))
     case 57..<75:
-      return .range(RangeRequest(key: key, serializable: random.chance(Ratio(1, in: 4))))
+      return .range(RangeRequest(key: key, serializable: random.randomBool(Probability(1, in: 4))))
     case 75..<86: return .range(nextRange(&random))
     case 86..<92:
       nextLease += 1
-      return .leaseGrant(LeaseGrantRequest(ttl: 2 + Int64(random.below(4)), id: nextLease))
+      return .leaseGrant(LeaseGrantRequest(ttl: 2 + Int64(random.randomBelow(4)), id: nextLease))
     case 92..<94:
       guard let lease = knownLeases.first else { return .range(RangeRequest(key: key)) }
       return .leaseRevoke(LeaseRevokeRequest(id: lease))
@@ -25,7 +25,7 @@ extension SimulationWorld {
       guard let lease = knownLeases.first else { return .range(RangeRequest(key: key)) }
       return .leaseTimeToLive(LeaseTimeToLiveRequest(id: lease, keys: true))
     default:
-      return .compact(CompactionRequest(revision: max(1, knownRevision - Int64(random.below(30)))))
+      return .compact(CompactionRequest(revision: max(1, knownRevision - Int64(random.randomBelow(30)))))
     }
   }
 
@@ -37,34 +37,34 @@ extension SimulationWorld {
     return 1
   }
 
-  private func freshValue(_ random: inout PRNG) -> Bytes {
+  private func nextUniqueValue(_ random: inout PRNG) -> Bytes {
     nextValue += 1
-    let filler = random.chance(Ratio(1, in: 10)) ? random.below(1_500) : random.below(40)
+    let filler = random.randomBool(Probability(1, in: 10)) ? random.randomBelow(1_500) : random.randomBelow(40)
     return Bytes("v\(nextValue)" + String(repeating: ".", count: filler))
   }
 
   private func nextPut(_ key: Bytes, _ random: inout PRNG) -> PutRequest {
     var put = PutRequest(
-      key: key, value: freshValue(&random), prevKv: random.chance(Ratio(1, in: 2)))
-    if !knownLeases.isEmpty, random.chance(Ratio(1, in: 3)) {
-      put.lease = knownLeases[random.below(knownLeases.count)]
-      put.key = Bytes("lease\(random.below(3))")
+      key: key, value: nextUniqueValue(&random), prevKv: random.randomBool(Probability(1, in: 2)))
+    if !knownLeases.isEmpty, random.randomBool(Probability(1, in: 3)) {
+      put.lease = knownLeases[random.randomBelow(knownLeases.count)]
+      put.key = Bytes("lease\(random.randomBelow(3))")
     }
     return put
   }
 
   private func nextDeletion(_ key: Bytes, _ random: inout PRNG) -> DeleteRangeRequest {
     DeleteRangeRequest(
-      key: key, rangeEnd: random.chance(Ratio(1, in: 5)) ? Bytes("k9") : Bytes(),
-      prevKv: random.chance(Ratio(1, in: 2)))
+      key: key, rangeEnd: random.randomBool(Probability(1, in: 5)) ? Bytes("k9") : Bytes(),
+      prevKv: random.randomBool(Probability(1, in: 2)))
   }
 
   private func nextRange(_ random: inout PRNG) -> RangeRequest {
-    var range = RangeRequest(key: "k", rangeEnd: "m", serializable: random.chance(Ratio(1, in: 4)))
-    switch random.below(4) {
-    case 0: range.limit = 1 + Int64(random.below(4))
+    var range = RangeRequest(key: "k", rangeEnd: "m", serializable: random.randomBool(Probability(1, in: 4)))
+    switch random.randomBelow(4) {
+    case 0: range.limit = 1 + Int64(random.randomBelow(4))
     case 1: range.keysOnly = true
-    case 2: range.revision = max(1, knownRevision - Int64(random.below(10)))
+    case 2: range.revision = max(1, knownRevision - Int64(random.randomBelow(10)))
     default: break
     }
     return range
@@ -72,13 +72,13 @@ extension SimulationWorld {
 
   /// Returns a compare-and-swap on one or two keys, based on the last observed state or a guess.
   private func nextTransaction(_ key: Bytes, _ random: inout PRNG) -> TxnRequest {
-    let other = Bytes("k\(6 + random.below(2))")
+    let other = Bytes("k\(6 + random.randomBelow(2))")
     var txn = TxnRequest()
-    switch random.below(3) {
+    switch random.randomBelow(3) {
     case 0: txn.compare = [Compare(target: .version, key: key, targetUnion: .version(0))]
     case 1:
       txn.compare = [
-        Compare(target: .mod, key: key, targetUnion: .modRevision(lastSeen(key) ?? 1))
+        Compare(target: .mod, key: key, targetUnion: .modRevision(lastSeenRevision(key) ?? 1))
       ]
     default:
       txn.compare = [
@@ -89,22 +89,22 @@ extension SimulationWorld {
       ]
     }
     txn.success = [
-      RequestOp(request: .put(PutRequest(key: key, value: freshValue(&random), prevKv: true))),
-      RequestOp(request: .put(PutRequest(key: other, value: freshValue(&random)))),
+      RequestOp(request: .put(PutRequest(key: key, value: nextUniqueValue(&random), prevKv: true))),
+      RequestOp(request: .put(PutRequest(key: other, value: nextUniqueValue(&random)))),
     ]
-    if random.chance(Ratio(1, in: 3)) {
+    if random.randomBool(Probability(1, in: 3)) {
       txn.success[1] = RequestOp(
         request: .deleteRange(DeleteRangeRequest(key: other, prevKv: true)))
     }
     txn.failure = [RequestOp(request: .range(RangeRequest(key: key)))]
-    if random.chance(Ratio(1, in: 4)) {
+    if random.randomBool(Probability(1, in: 4)) {
       txn.failure.append(
-        RequestOp(request: .put(PutRequest(key: other, value: freshValue(&random)))))
+        RequestOp(request: .put(PutRequest(key: other, value: nextUniqueValue(&random)))))
     }
     return txn
   }
 
-  private func lastSeen(_ key: Bytes) -> Int64? {
+  private func lastSeenRevision(_ key: Bytes) -> Int64? {
     for operation in history.operations.suffix(60).reversed() {
       guard case .answered(.range(let response), _) = operation.outcome else { continue }
       if let kv = response.kvs.first(where: { $0.key == key }) { return kv.modRevision }
@@ -128,7 +128,7 @@ extension SimulatedRequest {
     }
   }
 
-  func response(_ bytes: Bytes) throws(ProtobufError) -> SimulatedResponse {
+  func decodeResponse(_ bytes: Bytes) throws(ProtobufError) -> SimulatedResponse {
     switch self {
     case .range: .range(try RangeResponse(decoding: bytes))
     case .put: .put(try PutResponse(decoding: bytes))

@@ -16,7 +16,7 @@ public enum StoreEffect: Hashable, Sendable {
 
 public enum StoreEvent: Hashable, Sendable {
   case completed(StoreCallID, StoreResult)
-  case delivered(StoreWatchID, StoreDelivery)
+  case delivered(StoreWatchID, StoreWatchDelivery)
 }
 
 /// Identifies a component's call. It is never reused within one process.
@@ -68,7 +68,7 @@ public enum StoreResult: Hashable, Sendable {
   case unknown
 }
 
-public enum StoreDelivery: Hashable, Sendable {
+public enum StoreWatchDelivery: Hashable, Sendable {
   /// The events of complete revisions, in order. Later deliveries have only higher revisions.
   /// Without events, it is a progress notification up to `revision`.
   case events(revision: Int64, [Event])

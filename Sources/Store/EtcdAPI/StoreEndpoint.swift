@@ -29,7 +29,7 @@ public struct StoreEndpoint: Hashable, Sendable {
   public private(set) var socketPath: String?
 
   public init(_ text: String) throws(EndpointError) {
-    func bad(_ reason: String) -> EndpointError { .badEndpoint(text, reason: reason) }
+    func badEndpointError(_ reason: String) -> EndpointError { .badEndpoint(text, reason: reason) }
     var rest = text.drop { $0 == " " }
     while rest.last == " " { rest.removeLast() }
     self.text = String(rest)
@@ -37,7 +37,7 @@ public struct StoreEndpoint: Hashable, Sendable {
       path.hasPrefix("//") || UInt16(path) == nil
     {
       let path = String(path.hasPrefix("//") ? path.dropFirst(2) : path)
-      guard let file = path.split(byte: "/").last else { throw bad("has no path") }
+      guard let file = path.split(byte: "/").last else { throw badEndpointError("has no path") }
       // As in etcd's client, the server name is the file name without a port.
       host = String(file.prefix { $0 != ":" })
       (port, socketPath, isSecure) = (0, path, scheme == "unixs" ? true : nil)
@@ -50,30 +50,30 @@ public struct StoreEndpoint: Hashable, Sendable {
       isSecure = false
       rest = rest.dropFirst(7)
     } else if rest.contains("://") {
-      throw bad("has an unsupported URL scheme; use http, https, unix or unixs")
+      throw badEndpointError("has an unsupported URL scheme; use http, https, unix or unixs")
     } else {
       isSecure = nil
     }
     if rest.hasSuffix(bytes: "/") { rest = rest.dropLast() }
-    guard let colon = rest.lastIndex(of: ":") else { throw bad("has no port") }
+    guard let colon = rest.lastIndex(of: ":") else { throw badEndpointError("has no port") }
     var host = rest[..<colon]
     if host.hasPrefix("[") && host.hasSuffix("]") {
       host = host.dropFirst().dropLast()
     } else if host.contains(":") {
-      throw bad("needs brackets around its IPv6 address, as in [::1]:2379")
+      throw badEndpointError("needs brackets around its IPv6 address, as in [::1]:2379")
     }
-    guard !host.isEmpty else { throw bad("has no host") }
+    guard !host.isEmpty else { throw badEndpointError("has no host") }
     guard !host.contains(where: { $0 == "/" || $0 == "@" || $0 == "?" || $0 == " " }) else {
-      throw bad("has an invalid host name")
+      throw badEndpointError("has an invalid host name")
     }
     guard let port = UInt16(rest[rest.index(after: colon)...]), port > 0 else {
-      throw bad("has an invalid port; expected 1 to 65535")
+      throw badEndpointError("has an invalid port; expected 1 to 65535")
     }
     self.host = String(host)
     self.port = port
   }
 
-  public static func list(_ texts: [String]) throws(EndpointError) -> [StoreEndpoint] {
+  public static func parseList(_ texts: [String]) throws(EndpointError) -> [StoreEndpoint] {
     var endpoints: [StoreEndpoint] = []
     for text in texts { endpoints.append(try StoreEndpoint(text)) }
     if endpoints.isEmpty { throw .noEndpoints }

@@ -20,20 +20,20 @@ public struct WriteOrigin: Hashable, Sendable {
   /// Reads the names, which are separated by zero bytes. Earlier releases stored only the first.
   public init(decoding bytes: Bytes) {
     var rest = bytes
-    func next() -> Bytes {
-      let name = Self.field(rest)
+    func nextField() -> Bytes {
+      let name = Self.firstField(rest)
       rest = rest.dropFirst(min(rest.count, name.count + 1))
       return name
     }
-    self.init(storeUser: next(), client: next(), apiUser: next())
+    self.init(storeUser: nextField(), client: nextField(), apiUser: nextField())
   }
 
   public var encoded: Bytes {
     var buffer = ByteBuffer(capacity: 128)
-    buffer.write(Self.field(storeUser))
+    buffer.write(Self.firstField(storeUser))
     for name in [client, apiUser] {
       buffer.write(0 as UInt8)
-      buffer.write(Self.field(name.prefix(Self.nameBytesMax)))
+      buffer.write(Self.firstField(name.prefix(Self.nameBytesMax)))
     }
     return buffer.take()
   }
@@ -45,11 +45,11 @@ public struct WriteOrigin: Hashable, Sendable {
   public var isController: Bool { apiUser.isEmpty && client.hasPrefix(Self.controllerPrefix) }
 
   /// Returns the client name with which a built-in reconciler writes.
-  public static func client(ofController name: String) -> Bytes {
+  public static func clientName(ofController name: String) -> Bytes {
     Bytes(joining: [controllerPrefix, Bytes(name)])
   }
 
-  private static func field(_ bytes: Bytes) -> Bytes {
+  private static func firstField(_ bytes: Bytes) -> Bytes {
     bytes.prefix(bytes.firstOffset { $0 == 0 } ?? bytes.count)
   }
 }

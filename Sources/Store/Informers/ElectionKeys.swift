@@ -10,13 +10,13 @@ public struct ElectionKeys: Sendable {
     self.prefix = prefix
   }
 
-  public func candidate(lease: Int64) -> Bytes {
-    Bytes(joining: [prefix, Bytes(Hex.digits(UInt64(bitPattern: lease)))])
+  public func candidateKey(lease: Int64) -> Bytes {
+    Bytes(joining: [prefix, Bytes(Hex.zeroPadded(UInt64(bitPattern: lease)))])
   }
 
   /// Creates the candidate's key, or reads it if it exists.
-  public func campaign(identity: String, lease: Int64) -> TxnRequest {
-    let key = candidate(lease: lease)
+  public func campaignTxn(identity: String, lease: Int64) -> TxnRequest {
+    let key = candidateKey(lease: lease)
     return TxnRequest(
       compare: [Compare(target: .create, key: key, targetUnion: .createRevision(0))],
       success: [
@@ -26,8 +26,8 @@ public struct ElectionKeys: Sendable {
   }
 
   /// Deletes the candidate's key if it has this create revision.
-  public func resignation(lease: Int64, created: Int64) -> TxnRequest {
-    let key = candidate(lease: lease)
+  public func resignTxn(lease: Int64, created: Int64) -> TxnRequest {
+    let key = candidateKey(lease: lease)
     return TxnRequest(
       compare: [Compare(target: .create, key: key, targetUnion: .createRevision(created))],
       success: [RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))])
@@ -35,9 +35,9 @@ public struct ElectionKeys: Sendable {
 
   /// The compares that hold only while the candidate leads: its key has this create revision, and
   /// no key under the prefix is older.
-  public func fence(lease: Int64, created: Int64) -> [Compare] {
+  public func leadershipCompares(lease: Int64, created: Int64) -> [Compare] {
     [
-      Compare(target: .create, key: candidate(lease: lease), targetUnion: .createRevision(created)),
+      Compare(target: .create, key: candidateKey(lease: lease), targetUnion: .createRevision(created)),
       Compare(
         result: .greater, target: .create, key: prefix, rangeEnd: KeyRanges.end(ofPrefix: prefix),
         targetUnion: .createRevision(created - 1)),
@@ -53,9 +53,9 @@ public struct ElectionKeys: Sendable {
   }
 
   /// Returns whether the fence held in a failed transaction that ran `readCandidates`.
-  public func fenceHeld(in response: TxnResponse, lease: Int64, created: Int64) -> Bool {
+  public func wasLeader(in response: TxnResponse, lease: Int64, created: Int64) -> Bool {
     guard case .range(let range)? = response.responses.first?.response else { return false }
-    let key = candidate(lease: lease)
+    let key = candidateKey(lease: lease)
     let own = range.kvs.first { $0.key == key }
     return own?.createRevision == created && range.kvs.allSatisfy { $0.createRevision >= created }
   }

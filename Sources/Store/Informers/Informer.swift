@@ -110,7 +110,7 @@ public struct Informer: Sendable {
 
   /// Stops the informer permanently. It counts as having reached every revision, so that no caller
   /// waits for it.
-  public mutating func retire() {
+  public mutating func stopPermanently() {
     phase = .idle
     revision = .max
   }
@@ -149,10 +149,10 @@ public struct Informer: Sendable {
   public mutating func startListing() -> Action {
     phase = .listing(Listing())
     (isProgressRequested, nextProgressRequestAt) = (false, nil)
-    return .list(request(Listing()))
+    return .list(nextPageRequest(Listing()))
   }
 
-  private func request(_ listing: Listing) -> RangeRequest {
+  private func nextPageRequest(_ listing: Listing) -> RangeRequest {
     var request = isSingleKey ? RangeRequest(key: prefix) : RangeRequest(prefix: prefix)
     if let last = listing.found.last { request.key = Bytes(last.key.array + [0]) }
     request.limit = Self.pageKeysMax
@@ -184,7 +184,7 @@ public struct Informer: Sendable {
     if listing.revision == 0 { listing.revision = page.header?.revision ?? 0 }
     if accumulatesPages { listing.found += page.kvs } else { listing.found = page.kvs }
     if page.more && !page.kvs.isEmpty {
-      let next = request(listing)
+      let next = nextPageRequest(listing)
       phase = .listing(listing)
       return .list(next)
     }
@@ -227,7 +227,7 @@ public struct Informer: Sendable {
   }
 
   public mutating func handle(
-    _ delivery: StoreDelivery, now: Instant, random: inout PRNG
+    _ delivery: StoreWatchDelivery, now: Instant, random: inout PRNG
   ) -> Action {
     switch delivery {
     case .events(let delivered, let events):

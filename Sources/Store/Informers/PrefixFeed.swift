@@ -3,7 +3,7 @@ public import EtcdAPI
 
 /// Drives the informer of a core that watches a single prefix, and assigns IDs to its calls and
 /// watches.
-public struct PrefixFeed: Sendable {
+public struct PrefixWatcher: Sendable {
   public private(set) var informer: Informer
   private var random: PRNG
   private var lastRequestID: UInt64 = 0
@@ -45,14 +45,14 @@ public struct PrefixFeed: Sendable {
 
   /// Returns a new call ID. The core may make its own calls, and must not pass their results to the
   /// feed.
-  public mutating func nextCall() -> StoreCallID {
+  public mutating func nextCallID() -> StoreCallID {
     lastRequestID += 1
     return StoreCallID(lastRequestID)
   }
 
   private mutating func perform(_ next: Informer.Action, _ send: (StoreEffect) -> Void) -> Update {
     switch next {
-    case .list(let request): send(.call(nextCall(), .range(request)))
+    case .list(let request): send(.call(nextCallID(), .range(request)))
     case .requestProgress(let watch): send(.requestProgress(watch))
     case .changed(let changes): return .changed(changes)
     case .pause(let status): return .paused(status)

@@ -36,7 +36,7 @@ public struct SessionLease: Sendable {
   }
 
   /// Returns the grant or keep-alive request that is due now.
-  public mutating func callDue(now: Instant) -> StoreCall? {
+  public mutating func nextDueCall(now: Instant) -> StoreCall? {
     switch phase {
     case .none(let notBefore):
       if let notBefore, now < notBefore { return nil }
@@ -49,12 +49,12 @@ public struct SessionLease: Sendable {
     }
   }
 
-  public mutating func granted(_ id: Int64, now: Instant) {
+  public mutating func handleGrant(_ id: Int64, now: Instant) {
     failures = 0
     phase = .held(id: id, renewAt: now + .seconds(seconds) / 3)
   }
 
-  public mutating func notGranted(now: Instant, random: inout PRNG) {
+  public mutating func handleGrantFailure(now: Instant, random: inout PRNG) {
     failures += 1
     phase = .none(
       notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
@@ -62,7 +62,7 @@ public struct SessionLease: Sendable {
 
   /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil
   /// if the request failed; it is then retried soon.
-  public mutating func renewed(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool {
+  public mutating func handleKeepAlive(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool {
     guard case .renewing(id, let sentAt) = phase else { return true }
     switch remaining {
     case nil:
@@ -78,7 +78,7 @@ public struct SessionLease: Sendable {
   }
 
   /// Drops the lease after another response showed that it has expired.
-  public mutating func lost() {
+  public mutating func handleExpiry() {
     phase = .none(notBefore: nil)
   }
 }

@@ -22,7 +22,7 @@ public struct AppliedOutcomes: Sendable {
   public var items: [Item]
   public var buffer: ByteBuffer
   /// The changes of users and roles that succeeded, whichever member proposed them.
-  public internal(set) var authChanges: [AuthAudit] = []
+  public internal(set) var authChanges: [AuthAuditEntry] = []
 
   public init() {
     items = []

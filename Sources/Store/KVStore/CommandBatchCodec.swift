@@ -21,7 +21,7 @@ extension CommandBatch {
 
   /// Decodes a complete batch. The bodies share the storage of `bytes`.
   public init(decoding bytes: Bytes) throws(KVFormatError) {
-    var reader = FormatReader(bytes)
+    var reader = KVFormatReader(bytes)
     let version = try reader.readUInt8()
     guard version == CommandBatch.version else { throw .unknownVersion(version) }
     clusterMilliseconds = try reader.readVarint()
@@ -74,12 +74,12 @@ extension KVCommand {
 
   /// Decodes a command from all of `bytes`.
   public init(decoding bytes: Bytes) throws(KVFormatError) {
-    var reader = FormatReader(bytes)
+    var reader = KVFormatReader(bytes)
     try self.init(from: &reader)
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
 
-  init(from reader: inout FormatReader) throws(KVFormatError) {
+  init(from reader: inout KVFormatReader) throws(KVFormatError) {
     let number = try reader.readUInt8()
     guard let kind = Kind(rawValue: number) else { throw .unknownKind(number) }
     let flagsByte = try reader.readUInt8()
@@ -88,21 +88,21 @@ extension KVCommand {
     let request = try reader.readVarint()
     var identity: ClientIdentity?
     if flags != .anonymous {
-      let name = try reader.readPrefixed()
+      let name = try reader.readLengthPrefixedBytes()
       var organizations: [Bytes] = []
       let count = try reader.readCount(itemBytesMin: 1)
-      for _ in 0..<count { organizations.append(try reader.readPrefixed()) }
+      for _ in 0..<count { organizations.append(try reader.readLengthPrefixedBytes()) }
       let user: ClientIdentity.User? =
         switch flags {
         case .anonymous, .certificate: nil
         case .certificateUser: .certificate
-        case .token: .token(name: try reader.readPrefixed(), revision: try reader.readVarint())
+        case .token: .token(name: try reader.readLengthPrefixedBytes(), revision: try reader.readVarint())
         case .invalidToken: .invalidToken
         }
       identity = ClientIdentity(commonName: name, organizations: organizations, user: user)
     }
     self.init(
       kind: kind, origin: origin, request: request, identity: identity,
-      body: try reader.readPrefixed())
+      body: try reader.readLengthPrefixedBytes())
   }
 }

@@ -19,7 +19,7 @@ public enum KVFormatError: Error, Hashable, Sendable {
 }
 
 /// A `ByteReader` for the store's own formats that throws `KVFormatError`.
-struct FormatReader {
+struct KVFormatReader {
   private var reader: ByteReader
 
   init(_ bytes: Bytes) {
@@ -31,11 +31,11 @@ struct FormatReader {
   var isAtEnd: Bool { reader.isAtEnd }
 
   mutating func readUInt8() throws(KVFormatError) -> UInt8 {
-    do throws(ByteReaderError) { return try reader.readUInt8() } catch { throw translate(error) }
+    do throws(ByteReaderError) { return try reader.readUInt8() } catch { throw formatError(error) }
   }
 
   mutating func readVarint() throws(KVFormatError) -> UInt64 {
-    do throws(ByteReaderError) { return try reader.readVarint() } catch { throw translate(error) }
+    do throws(ByteReaderError) { return try reader.readVarint() } catch { throw formatError(error) }
   }
 
   mutating func readInteger<Value: FixedWidthInteger>(
@@ -44,19 +44,19 @@ struct FormatReader {
     do throws(ByteReaderError) {
       return try reader.readInteger(littleEndian: type)
     } catch {
-      throw translate(error)
+      throw formatError(error)
     }
   }
 
-  mutating func readPrefixed() throws(KVFormatError) -> Bytes {
+  mutating func readLengthPrefixedBytes() throws(KVFormatError) -> Bytes {
     do throws(ByteReaderError) { return try reader.readPrefixed() } catch {
-      throw translate(error)
+      throw formatError(error)
     }
   }
 
   mutating func readBytes(_ count: Int) throws(KVFormatError) -> Bytes {
     do throws(ByteReaderError) { return try reader.readBytes(count) } catch {
-      throw translate(error)
+      throw formatError(error)
     }
   }
 
@@ -69,7 +69,7 @@ struct FormatReader {
     return Int(count)
   }
 
-  private func translate(_ error: ByteReaderError) -> KVFormatError {
+  private func formatError(_ error: ByteReaderError) -> KVFormatError {
     switch error {
     case .truncated(let offset, _): .truncated(offset: offset)
     case .varintTooLong(let offset): .outOfRange(.max, offset: offset)

@@ -14,31 +14,31 @@ extension KeySpace {
   }
 
   /// Writes a RangeResponse. The request was checked by `RequestCheck.range`.
-  public func range(
+  public func writeRangeResponse(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
   ) throws(KVError) {
-    if let permissions = try permissions(identity) { try check(request, permissions) }
-    let revision = try readRevision(request, current: self.revision)
+    if let permissions = try permissions(identity) { try checkPermission(request, permissions) }
+    let revision = try resolveReadRevision(request, current: self.revision)
     writeResponse(header, into: &buffer) { writer in
-      writeRange(request, at: revision, current: self.revision, &writer, .full)
+      writeRangeFromLog(request, at: revision, current: self.revision, &writer, .full)
     }
   }
 
   /// Writes the TxnResponse of a Txn that only reads. It was checked by `RequestCheck.transaction`.
-  public func readOnlyTransaction(
+  public func writeReadOnlyTxnResponse(
     _ request: TxnRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
   ) throws(KVError) {
     precondition(request.isReadOnly, "a Txn that may write goes through the log")
-    if let permissions = try permissions(identity) { try check(request, permissions) }
-    let path = resolve(request)
-    try precheck(path)
+    if let permissions = try permissions(identity) { try checkPermission(request, permissions) }
+    let path = selectBranches(request)
+    try checkCanApply(path)
     let start = buffer.count
     var isTooLarge = false
     writeResponse(header, into: &buffer) { writer in
       writer.startTransaction()
-      read(path, &writer)
+      executeReadOnlyTransaction(path, &writer)
       isTooLarge = writer.isTooLarge
     }
     guard isTooLarge else { return }
@@ -47,7 +47,7 @@ extension KeySpace {
   }
 
   /// Writes an AlarmResponse for the action GET. `local` holds alarms that are not replicated.
-  public func alarms(
+  public func writeAlarmResponse(
     _ request: AlarmRequest, adding local: [AlarmMember] = [], identity: ClientIdentity?,
     header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -76,7 +76,7 @@ extension KeySpace {
   }
 
   /// Writes a CertificateRolesGetResponse. Requires the administrator role.
-  public func certificateRolesGet(
+  public func writeCertificateRolesResponse(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
     try authorize(.administrator, identity)

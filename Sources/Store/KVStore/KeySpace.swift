@@ -45,10 +45,10 @@ public struct KeySpace: ~Copyable {
   /// A large deletion in progress, and the remaining commands of its batch, including its own.
   var deletion: RangeDeletion?
   private var unapplied: ArraySlice<KVCommand> = []
-  var prefetcher = Prefetch()
+  var prefetcher = MemoryPrefetcher()
   /// The revisions at which incremental range reads are in progress.
   var pinnedRevisions: [Int64] = []
-  var hub = WatchHub()
+  var hub = WatcherRegistry()
   public var counters = KeySpaceCounters()
   /// The maximum response size for watches with fragmentation: this member's `--max-request-bytes`.
   public var watchFragmentBytes = Limits.requestBytesMax
@@ -131,7 +131,7 @@ extension KeySpace {
         try apply(commands[index], deletedKeysMax: deletedKeysMax, into: &writer)
         if isApplying { return unapplied = commands[index...] }
         result = .response(start..<writer.buffer.count)
-        if commands[index].kind == .auth, let audit = AuthAudit(commands[index]) {
+        if commands[index].kind == .auth, let audit = AuthAuditEntry(commands[index]) {
           outcomes.authChanges.append(audit)
         }
       } catch {
@@ -173,16 +173,16 @@ extension KeySpace {
   private mutating func applyPut(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: PutRequest = try RequestCheck.decode(command.body)
-    if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try rejectIfCorrupt()
-    try rejectIfFull()
-    try RequestCheck.check(request)
+    let request: PutRequest = try RequestValidator.decode(command.body)
+    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    try rejectIfCorruptAlarm()
+    try rejectIfNoSpaceAlarm()
+    try RequestValidator.validate(request)
     // As recorded from etcd: outside a Txn, a missing lease is reported before a missing key.
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
-    try precheck(request)
+    try checkCanApply(request)
     var write = startWrite(command)
-    put(request, &write, &writer, .full)
+    executePut(request, &write, &writer, .full)
     commit(write)
   }
 
@@ -190,7 +190,7 @@ extension KeySpace {
     _ command: KVCommand, keysMax: Int, _ writer: inout ResponseWriter
   ) throws(KVError) {
     var current = if let pending = deletion.take() { pending } else { try startDeletion(command) }
-    if advance(&current, keysMax: keysMax, &writer, .full) {
+    if advanceDeletion(&current, keysMax: keysMax, &writer, .full) {
       commit(current.write)
     } else {
       deletion = current
@@ -198,26 +198,26 @@ extension KeySpace {
   }
 
   private func startDeletion(_ command: KVCommand) throws(KVError) -> RangeDeletion {
-    let request: DeleteRangeRequest = try RequestCheck.decode(command.body)
-    if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try rejectIfCorrupt()
-    try RequestCheck.check(request)
+    let request: DeleteRangeRequest = try RequestValidator.decode(command.body)
+    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    try rejectIfCorruptAlarm()
+    try RequestValidator.validate(request)
     return RangeDeletion(request, in: startWrite(command))
   }
 
   private mutating func applyTransaction(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: TxnRequest = try RequestCheck.decode(command.body)
-    if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try rejectIfCorrupt()
-    if request.mayPut { try rejectIfFull() }
-    let path = resolve(request)
-    try precheck(path)
+    let request: TxnRequest = try RequestValidator.decode(command.body)
+    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    try rejectIfCorruptAlarm()
+    if request.mayPut { try rejectIfNoSpaceAlarm() }
+    let path = selectBranches(request)
+    try checkCanApply(path)
     var write = startWrite(command, request)
     counters.transactions += 1
     writer.startTransaction()
-    run(path, &write, &writer)
+    executeTransaction(path, &write, &writer)
     commit(write)
     if writer.isTooLarge { throw .responseTooLarge }
   }
@@ -225,7 +225,7 @@ extension KeySpace {
   private mutating func applyAlarm(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: AlarmRequest = try RequestCheck.decode(command.body)
+    let request: AlarmRequest = try RequestValidator.decode(command.body)
     let alarm = AlarmMember(memberID: request.memberID, alarm: request.alarm)
     let position = alarmMembers.firstIndex(of: alarm)
     var reported: [AlarmMember] = []
@@ -253,7 +253,7 @@ extension KeySpace {
 
   private mutating func applyMemberAttributes(_ command: KVCommand) {
     let attributes = MemberAttributes(member: command.origin, record: command.body.detached)
-    let position = partition(memberAttributes.count) {
+    let position = binarySearchBoundary(memberAttributes.count) {
       memberAttributes[$0].member < command.origin
     }
     if position < memberAttributes.count && memberAttributes[position].member == command.origin {
@@ -263,11 +263,11 @@ extension KeySpace {
     }
   }
 
-  func rejectIfCorrupt() throws(KVError) {
+  func rejectIfCorruptAlarm() throws(KVError) {
     if !alarmMembers.isEmpty && hasAlarm(.corrupt) { throw .corrupt }
   }
 
-  func rejectIfFull() throws(KVError) {
+  func rejectIfNoSpaceAlarm() throws(KVError) {
     if !alarmMembers.isEmpty && hasAlarm(.nospace) { throw .noSpace }
   }
 }

@@ -4,44 +4,44 @@ public import Protobuf
 
 /// Validates requests before a member proposes or serves them, as etcd's v3rpc layer does. The
 /// checks do not depend on the state.
-public enum RequestCheck {
+public enum RequestValidator {
   /// etcd's upper bound of a lease's TTL in seconds (lease.MaxLeaseTTL).
   public static let leaseTTLMax: Int64 = 9_000_000_000
 
-  public static func range(_ body: Bytes) throws(KVError) -> RangeRequest {
+  public static func decodeValidRange(_ body: Bytes) throws(KVError) -> RangeRequest {
     let request: RangeRequest = try decode(body)
-    try check(request)
+    try validate(request)
     return request
   }
 
-  public static func put(_ body: Bytes) throws(KVError) -> PutRequest {
+  public static func decodeValidPut(_ body: Bytes) throws(KVError) -> PutRequest {
     let request: PutRequest = try decode(body)
-    try check(request)
+    try validate(request)
     return request
   }
 
-  public static func deleteRange(_ body: Bytes) throws(KVError) -> DeleteRangeRequest {
+  public static func decodeValidDeleteRange(_ body: Bytes) throws(KVError) -> DeleteRangeRequest {
     let request: DeleteRangeRequest = try decode(body)
-    try check(request)
+    try validate(request)
     return request
   }
 
   /// Decodes and validates a Txn. `operationsMax` is `--max-txn-ops`.
-  public static func transaction(
+  public static func decodeValidTransaction(
     _ body: Bytes, operationsMax: Int = Limits.transactionOperationsMax
   ) throws(KVError) -> TxnRequest {
     let request: TxnRequest = try decode(body)
-    try check(request, operationsMax: operationsMax)
+    try validate(request, operationsMax: operationsMax)
     for branch in [request.success, request.failure] {
-      var writes = WriteSet()
-      try writes.collect(branch)
+      var writes = TransactionWriteSet()
+      try writes.addWrites(branch)
     }
     return request
   }
 
   /// Returns the request to propose. A missing ID is replaced with the positive `chosenID`, and, as
   /// in etcd, a short TTL is raised to `ttlMin` seconds instead of being rejected.
-  public static func leaseGrant(
+  public static func prepareLeaseGrant(
     _ body: Bytes, ttlMin: Int64, chosenID: Int64
   ) throws(KVError) -> LeaseGrantRequest {
     var request: LeaseGrantRequest = try decode(body)
@@ -52,7 +52,7 @@ public enum RequestCheck {
   }
 
   /// Validates a certificate roles document.
-  public static func certificateRoles(_ document: Bytes) throws(KVError) {
+  public static func validateCertificateRoles(_ document: Bytes) throws(KVError) {
     do throws(CertificateRolesError) {
       _ = try CertificateRoles(parsing: document)
     } catch {
@@ -71,34 +71,34 @@ public enum RequestCheck {
     }
   }
 
-  static func check(_ request: RangeRequest) throws(KVError) {
+  static func validate(_ request: RangeRequest) throws(KVError) {
     if request.key.isEmpty { throw .keyNotProvided }
     if case .unrecognized = request.sortOrder { throw .invalidSortOption }
     if case .unrecognized = request.sortTarget { throw .invalidSortOption }
   }
 
-  static func check(_ request: PutRequest) throws(KVError) {
+  static func validate(_ request: PutRequest) throws(KVError) {
     if request.key.isEmpty { throw .keyNotProvided }
     if request.ignoreValue && !request.value.isEmpty { throw .valueProvided }
     if request.ignoreLease && request.lease != 0 { throw .leaseProvided }
   }
 
-  static func check(_ request: DeleteRangeRequest) throws(KVError) {
+  static func validate(_ request: DeleteRangeRequest) throws(KVError) {
     if request.key.isEmpty { throw .keyNotProvided }
   }
 
   /// A nested Txn's operation limit is reduced by its parent's operations.
-  static func check(_ request: TxnRequest, operationsMax: Int) throws(KVError) {
+  static func validate(_ request: TxnRequest, operationsMax: Int) throws(KVError) {
     let count = max(request.compare.count, request.success.count, request.failure.count)
     guard count <= operationsMax else { throw .tooManyOperations }
     for compare in request.compare where compare.key.isEmpty { throw .keyNotProvided }
     for branch in [request.success, request.failure] {
       for operation in branch {
         switch operation.request {
-        case .range(let range): try check(range)
-        case .put(let put): try check(put)
-        case .deleteRange(let delete): try check(delete)
-        case .txn(let nested): try check(nested, operationsMax: operationsMax - count)
+        case .range(let range): try validate(range)
+        case .put(let put): try validate(put)
+        case .deleteRange(let delete): try validate(delete)
+        case .txn(let nested): try validate(nested, operationsMax: operationsMax - count)
         case nil: throw .keyNotFound
         }
       }
@@ -108,39 +108,39 @@ public enum RequestCheck {
 
 /// The writes of one Txn branch. A key that is put twice, or both put and deleted, is rejected,
 /// except across the two branches of a nested Txn, of which only one runs (etcd checkIntervals).
-private struct WriteSet {
+private struct TransactionWriteSet {
   var puts: Set<Bytes> = []
   private var ranges: [KeyRange] = []
   /// An index of `ranges`, because a Txn may contain as many operations as fit into a request.
   private var deletedKeys: Set<Bytes> = []
   private var deletedRanges = IntervalTree<Bool>()
 
-  mutating func collect(_ operations: [RequestOp]) throws(KVError) {
+  mutating func addWrites(_ operations: [RequestOp]) throws(KVError) {
     for operation in operations {
       guard case .deleteRange(let delete) = operation.request else { continue }
       // etcd treats the end `\0` literally here, so an unbounded deletion never overlaps (recorded
       // in Fixtures/kvstore).
       if delete.rangeEnd == "\0" { continue }
-      add(KeyRange(key: delete.key, rangeEnd: delete.rangeEnd))
+      addDeletedRange(KeyRange(key: delete.key, rangeEnd: delete.rangeEnd))
     }
     for operation in operations {
       guard case .txn(let nested) = operation.request else { continue }
-      var success = WriteSet()
-      try success.collect(nested.success)
-      var failure = WriteSet()
-      try failure.collect(nested.failure)
-      for key in success.puts { try add(key) }
-      for key in failure.puts where !success.puts.contains(key) { try add(key) }
-      for range in success.ranges { add(range) }
-      for range in failure.ranges { add(range) }
+      var success = TransactionWriteSet()
+      try success.addWrites(nested.success)
+      var failure = TransactionWriteSet()
+      try failure.addWrites(nested.failure)
+      for key in success.puts { try addPutKey(key) }
+      for key in failure.puts where !success.puts.contains(key) { try addPutKey(key) }
+      for range in success.ranges { addDeletedRange(range) }
+      for range in failure.ranges { addDeletedRange(range) }
     }
     for operation in operations {
       guard case .put(let put) = operation.request else { continue }
-      try add(put.key)
+      try addPutKey(put.key)
     }
   }
 
-  private mutating func add(_ range: KeyRange) {
+  private mutating func addDeletedRange(_ range: KeyRange) {
     if range.isEmpty { return }
     ranges.append(range)
     if range.isSingle {
@@ -150,7 +150,7 @@ private struct WriteSet {
     }
   }
 
-  private mutating func add(_ key: Bytes) throws(KVError) {
+  private mutating func addPutKey(_ key: Bytes) throws(KVError) {
     guard puts.insert(key).inserted, !deletedKeys.contains(key) else { throw .duplicateKey }
     if deletedRanges.isEmpty { return }
     var hits: [Bool] = []

@@ -35,7 +35,7 @@ struct ResponseWriter {
 
   /// Returns whether another range of the transaction may be written. The buffer is shared, so a
   /// small response is allowed even if earlier responses have filled it.
-  mutating func admitRange() -> Bool {
+  mutating func checkRangeFitsResponse() -> Bool {
     isTooLarge = buffer.count > max(Self.bufferBytesMax, transactionStart + (1 << 20))
     return !isTooLarge
   }
@@ -65,7 +65,7 @@ struct ResponseWriter {
 
   mutating func write(_ record: LogRecord, field: UInt8) {
     guard isEnabled else { return }
-    record.write(into: &buffer, field: field)
+    record.writeKeyValue(into: &buffer, field: field)
   }
 
   mutating func write(bytes: Bytes, field: UInt32) {
@@ -82,11 +82,11 @@ struct ResponseWriter {
   mutating func startMessage(field: UInt8) -> Int {
     guard isEnabled else { return 0 }
     buffer.write(field << 3 | 2)
-    return buffer.beginNested()
+    return buffer.beginLengthPrefixed()
   }
 
   mutating func endMessage(_ position: Int) {
     guard isEnabled else { return }
-    buffer.endNested(position)
+    buffer.endLengthPrefixed(position)
   }
 }

@@ -9,9 +9,9 @@ extension ContextReconciler {
   /// SIGINT. Call it from a synchronous `main` before other threads start: they would take the
   /// signal, and the next leader would have to wait for the lease to expire.
   public func runAsCommand() -> Never {
-    let flags = ReconcileCommand.flags(CommandLine.arguments.first ?? "reconciler")
+    let flags = ReconcileCommand.makeFlagSet(CommandLine.arguments.first ?? "reconciler")
     let arguments = Array(CommandLine.arguments.dropFirst())
-    Machine.exit(ReconcileCommand.run(flags, arguments) { _, _, loop in taskRunner(on: loop) })
+    Machine.exit(ReconcileCommand.run(flags, arguments) { _, _, loop in makeTaskRunner(on: loop) })
   }
 
   /// Runs the reconciler within a larger program, until the task is cancelled or the store is
@@ -20,11 +20,11 @@ extension ContextReconciler {
   /// It throws if the options are invalid or the store denies access, and retries other errors.
   /// With `runsOnce`, it also throws if a key was not reconciled.
   public func run(_ options: ReconcilerOptions, on store: Store) async throws(Store.Failure) {
-    let result = await store.untilClosed { await failure(ofRunning: options, on: store) }
+    let result = await store.runUntilClosed { await runReturningFailure(ofRunning: options, on: store) }
     if let failure = result { throw failure }
   }
 
-  private func failure(ofRunning options: ReconcilerOptions, on store: Store) async
+  private func runReturningFailure(ofRunning options: ReconcilerOptions, on store: Store) async
     -> Store.Failure?
   {
     let (client, loop) = (store.client, store.loop)
@@ -39,7 +39,7 @@ extension ContextReconciler {
           }
           do throws(Store.Failure) {
             process.value = try ReconcilerProcess(
-              options, client: client, loop: loop, runner: taskRunner(on: loop)
+              options, client: client, loop: loop, runner: makeTaskRunner(on: loop)
             ) { continuation.resume(returning: $0) }
           } catch {
             continuation.resume(returning: error)
@@ -56,18 +56,18 @@ extension ContextReconciler {
 
   /// Runs each key in a task on the global executor, so that slow code cannot delay the lease's
   /// renewal on the event loop.
-  private func taskRunner(on loop: EventLoop) -> Runner {
+  private func makeTaskRunner(on loop: EventLoop) -> Runner {
     { run, completion in
       let completion = LoopBound(completion, on: loop)
       let task = Task.detached {
-        let result = await result(of: run)
+        let result = await performRun(of: run)
         loop.submit { completion.value(result) }
       }
       return { task.cancel() }
     }
   }
 
-  private func result(of run: PrefixReconciler.Run) async -> PrefixReconciler.RunResult {
+  private func performRun(of run: PrefixReconciler.Run) async -> PrefixReconciler.RunResult {
     var context = ReconcileContext()
     (context.revision, context.fencingToken) = (run.revision, run.fencingToken)
     (context.previousValue, context.previousOutput) = (

@@ -2,7 +2,7 @@ import Base
 import Linux
 
 /// The standard error of one run. It is forwarded line by line, each line after the run's key.
-final class ErrorOutput {
+final class StandardErrorForwarder {
   private let prefix: Bytes
   private var partial = Bytes()
   /// The last line that is not empty.
@@ -12,8 +12,8 @@ final class ErrorOutput {
   private static let lineBytesMax = 16 << 10
 
   init(key: Bytes) {
-    let isPlain = key.text.unicodeScalars.allSatisfy(GoText.isPrintable)
-    prefix = Bytes("[\(isPlain ? key.text : GoText.quoted(key))] ")
+    let isPlain = key.text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
+    prefix = Bytes("[\(isPlain ? key.text : GoStringFormatting.quoted(key))] ")
   }
 
   /// Forwards the complete lines. Empty `bytes` mark the end of the output.

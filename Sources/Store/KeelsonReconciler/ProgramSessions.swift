@@ -6,7 +6,7 @@ import Linux
 /// The kernel's parent-death signal reaches only a direct child. So a shell reads the current
 /// session IDs from a pipe, and kills their processes when the pipe is closed. A second copy of
 /// this executable would be killed together with the first by `pkill`.
-final class ProgramSessions {
+final class ChildProcessSessions {
   private var ids: Set<Int32> = []
   private var watchdog: Process?
   private var pipe: FileDescriptor?
@@ -23,16 +23,16 @@ final class ProgramSessions {
 
   func add(_ id: Int32) throws(Errno) {
     ids.insert(id)
-    try update()
+    try sendSessionsToWatchdog()
   }
 
   /// Removes a session. Its leader must not be reaped before, or the ID could be reused.
   func remove(_ id: Int32) {
-    if ids.remove(id) != nil { try? update() }
+    if ids.remove(id) != nil { try? sendSessionsToWatchdog() }
   }
 
   /// Kills the processes of a session, including those that have their own process group.
-  static func kill(_ id: Int32) {
+  static func killSession(_ id: Int32) {
     // These calls fail only if the processes have ended.
     try? Process.signalGroup(id, .kill)
     for process in (try? ProcessStatus.all()) ?? [] where process.session == id {
@@ -40,7 +40,7 @@ final class ProgramSessions {
     }
   }
 
-  private func update() throws(Errno) {
+  private func sendSessionsToWatchdog() throws(Errno) {
     let line = Bytes(ids.map(String.init).joined(separator: " ") + "\n")
     if (try? pipe?.write(line)) != nil { return }
     // This is the first run, or the watchdog was killed.

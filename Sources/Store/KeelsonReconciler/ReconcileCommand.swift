@@ -8,17 +8,17 @@ import StoreCommands
 /// The command line of `keelson reconcile` and of a Swift reconciler.
 package enum ReconcileCommand {
   package static var programFlags: FlagSet {
-    flags("keelson reconcile", operands: "-- PROGRAM [ARGUMENT...]")
+    makeFlagSet("keelson reconcile", operands: "-- PROGRAM [ARGUMENT...]")
   }
 
   /// Runs `keelson reconcile` and returns its exit code.
   package static func runProgram(_ arguments: [String]) -> Int32 {
     run(programFlags, arguments) { (operands, options, loop) throws(Store.Failure) in
-      try ReconcilerProgram(operands, options).runner(on: loop)
+      try ReconcilerProgram(operands, options).makeRunner(on: loop)
     }
   }
 
-  static func flags(_ command: String, operands: String = "") -> FlagSet {
+  static func makeFlagSet(_ command: String, operands: String = "") -> FlagSet {
     let defaults = ReconcilerOptions(desired: "", actual: "")
     var flags = FlagSet(storeClient: command, operands: operands)
     flags.declare(
@@ -29,7 +29,7 @@ package enum ReconcileCommand {
       "actual", .text,
       help: "prefix of the output keys, which store the program's output for each input key "
         + "(--desired); an output key is deleted after its input key")
-    declareModes(&flags, defaults)
+    declareModeFlags(&flags, defaults)
     flags.declare(
       "concurrency", .integer, default: "\(defaults.concurrency)",
       help: "maximum number of keys to reconcile concurrently")
@@ -53,7 +53,7 @@ package enum ReconcileCommand {
     return flags
   }
 
-  private static func declareModes(_ flags: inout FlagSet, _ defaults: ReconcilerOptions) {
+  private static func declareModeFlags(_ flags: inout FlagSet, _ defaults: ReconcilerOptions) {
     flags.declare(
       "adopt", .boolean,
       help: "also overwrite and delete output keys that this reconciler did not write")
@@ -92,8 +92,8 @@ package enum ReconcileCommand {
         let advice = flags.operands.isEmpty ? "" : ": the program must follow --"
         throw Store.Failure(.invalidOptions, "unexpected argument \(values.operands[0])" + advice)
       }
-      let (loop, options) = (try EventLoop(), try options(values))
-      try serve(values, options, loop: loop, runner: try makeRunner(values.operands, options, loop))
+      let (loop, options) = (try EventLoop(), try parseOptions(values))
+      try runReconciler(values, options, loop: loop, runner: try makeRunner(values.operands, options, loop))
       return 0
     } catch {
       let message = (error as? CommandFailure)?.text ?? "Error: \(error)\n"
@@ -105,13 +105,13 @@ package enum ReconcileCommand {
     }
   }
 
-  private static func serve(
+  private static func runReconciler(
     _ values: FlagValues, _ options: ReconcilerOptions, loop: EventLoop, runner: @escaping Runner
   ) throws {
     // Usage errors are reported before the search for a store, which may take a second.
-    _ = try options.configuration()
-    let store = try values.connection()
-    let missing = values.isGiven("endpoints") ? nil : LocalStore.missingNotice(on: .process)
+    _ = try options.validatedConfiguration()
+    let store = try values.clientConfiguration()
+    let missing = values.isGiven("endpoints") ? nil : LocalStoreFinder.missingStoreWarning(on: .process)
     if let notice = store.notice ?? missing {
       try? StandardStream.error.write(Bytes(notice + "\n"))
     }
@@ -132,7 +132,7 @@ package enum ReconcileCommand {
     if let failure { throw failure }
   }
 
-  private static func options(_ values: FlagValues) throws -> ReconcilerOptions {
+  private static func parseOptions(_ values: FlagValues) throws -> ReconcilerOptions {
     for (flag, mode) in [("debounce", "batch"), ("host-name", "every-host")]
     where values.isGiven(flag) && !values.boolean(mode) {
       throw Store.Failure(.invalidOptions, "--\(flag) requires --\(mode)")

@@ -11,41 +11,41 @@ struct ReconcilerMetrics {
       "keelson_reconcile_run_duration_seconds", help: "Duration of reconcile runs.",
       bounds: (0..<18).map { 0.001 * Double(1 << $0) })
     registry.addProcessMetrics()
-    func gauge(
+    func registerGauge(
       _ name: String, _ help: String, _ value: @escaping @Sendable (PrefixReconcilerStatus) -> Int
     ) {
-      registry.computedGauge("keelson_reconcile_" + name, help: help) {
+      registry.addComputedGauge("keelson_reconcile_" + name, help: help) {
         Double(value(host.value.core.status))
       }
     }
-    func counter(
+    func registerCounter(
       _ name: String, _ help: String, _ labels: MetricsRegistry.Labels = [:],
       _ value: @escaping @Sendable (PrefixReconcilerStatus.Counters) -> UInt64
     ) {
-      registry.computedCounter("keelson_reconcile_" + name, help: help, labels: labels) {
+      registry.addComputedCounter("keelson_reconcile_" + name, help: help, labels: labels) {
         Double(value(host.value.core.status.counters))
       }
     }
-    gauge("leader", "1 if this replica is the leader, otherwise 0.") { $0.isLeader ? 1 : 0 }
-    gauge("desired_keys", "Number of keys under the --desired prefix.") { $0.desiredKeys }
-    gauge("queued_keys", "Keys that are waiting to be reconciled.") { $0.queuedKeys }
-    gauge("keys_in_progress", "Keys that are being reconciled.") { $0.keysInProgress }
-    gauge("failing_keys", "Keys whose last attempt failed.") { $0.failingKeys }
-    gauge("skipped_keys", "Keys that are skipped because their names are invalid.") {
+    registerGauge("leader", "1 if this replica is the leader, otherwise 0.") { $0.isLeader ? 1 : 0 }
+    registerGauge("desired_keys", "Number of keys under the --desired prefix.") { $0.desiredKeys }
+    registerGauge("queued_keys", "Keys that are waiting to be reconciled.") { $0.queuedKeys }
+    registerGauge("keys_in_progress", "Keys that are being reconciled.") { $0.keysInProgress }
+    registerGauge("failing_keys", "Keys whose last attempt failed.") { $0.failingKeys }
+    registerGauge("skipped_keys", "Keys that are skipped because their names are invalid.") {
       $0.skippedKeys
     }
-    gauge("foreign_keys", "Keys under the --actual prefix that this reconciler did not write.") {
+    registerGauge("foreign_keys", "Keys under the --actual prefix that this reconciler did not write.") {
       $0.foreignKeys
     }
     let runs = "Completed reconcile runs, by result."
-    counter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
-    counter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }
-    counter("runs_total", runs, ["result": "timeout"]) { $0.timedOutRuns }
-    counter("writes_total", "Puts and deletes of keys under the --actual prefix.") { $0.writes }
-    counter("conflicts_total", "Writes rejected because a key had changed.") { $0.conflicts }
-    counter("fenced_writes_total", "Writes rejected after a loss of leadership.") {
+    registerCounter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
+    registerCounter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }
+    registerCounter("runs_total", runs, ["result": "timeout"]) { $0.timedOutRuns }
+    registerCounter("writes_total", "Puts and deletes of keys under the --actual prefix.") { $0.writes }
+    registerCounter("conflicts_total", "Writes rejected because a key had changed.") { $0.conflicts }
+    registerCounter("fenced_writes_total", "Writes rejected after a loss of leadership.") {
       $0.fencedWrites
     }
-    counter("lists_total", "Number of times that all keys under a prefix were listed.") { $0.lists }
+    registerCounter("lists_total", "Number of times that all keys under a prefix were listed.") { $0.lists }
   }
 }

@@ -51,13 +51,13 @@ public struct ReconcilerOptions: Sendable {
     self.actual = actual
   }
 
-  func configuration() throws(Store.Failure) -> PrefixReconciler.Configuration {
+  func validatedConfiguration() throws(Store.Failure) -> PrefixReconciler.Configuration {
     func require(_ condition: Bool, _ message: String) throws(Store.Failure) {
       if !condition { throw Store.Failure(.invalidOptions, message) }
     }
-    let keys: ReconcilerKeys
+    let keys: ReconcilerPrefixes
     do {
-      keys = try ReconcilerKeys(desired: desired, actual: actual, isBatch: isBatch, host: hostName)
+      keys = try ReconcilerPrefixes(desired: desired, actual: actual, isBatch: isBatch, host: hostName)
     } catch {
       throw Store.Failure(.invalidOptions, error.description)
     }
@@ -77,7 +77,7 @@ public struct ReconcilerOptions: Sendable {
       "with --adopt or --every-host, the actual prefix must end with a slash")
     var configuration = PrefixReconciler.Configuration(
       keys: keys, identity: "\((try? Machine.hostName()) ?? "unknown")_\(Machine.processID)",
-      entropy: Machine.randomWord())
+      entropy: Machine.randomUInt64())
     configuration.concurrency = concurrency
     configuration.timeout = timeout
     configuration.leaseSeconds = leaseDuration.components.seconds

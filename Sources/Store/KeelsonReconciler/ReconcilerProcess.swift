@@ -17,11 +17,11 @@ typealias Runner = (
 final class ReconcilerProcess {
   private let logger: Logger
   private let host: CoreHost<PrefixReconciler>
-  private let caller: StoreCaller
+  private let caller: StoreEffectExecutor
   private let runner: Runner
   private let metrics: ReconcilerMetrics
   private let onStopped: (Store.Failure?) -> Void
-  private var port: HealthPort?
+  private var port: HealthServer?
   private var cancellations: [Bytes: () -> Void] = [:]
 
   /// Starts the reconciler. `onStopped` is called once, after `stop` or a permanent error.
@@ -29,14 +29,14 @@ final class ReconcilerProcess {
     _ options: ReconcilerOptions, client: StoreClient, loop: EventLoop, runner: @escaping Runner,
     onStopped: @escaping (Store.Failure?) -> Void
   ) throws(Store.Failure) {
-    let host = CoreHost(PrefixReconciler(try options.configuration()), on: loop)
+    let host = CoreHost(PrefixReconciler(try options.validatedConfiguration()), on: loop)
     self.host = host
-    logger = options.logHandler.map(Self.logger) ?? Logger("reconcile")
+    logger = options.logHandler.map(Self.makeLogger) ?? Logger("reconcile")
     self.runner = runner
     self.onStopped = onStopped
     metrics = ReconcilerMetrics(host: LoopBound(host, on: loop))
-    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
-    port = try listen(options, loop: loop)
+    caller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
+    port = try openMetricsPort(options, loop: loop)
     host.setEffectHandler { [weak self] in self?.perform($0) }
     logger.info(
       "started",
@@ -47,7 +47,7 @@ final class ReconcilerProcess {
     host.enqueue(.tick)
   }
 
-  private static func logger(_ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void)
+  private static func makeLogger(_ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void)
     -> Logger
   {
     Logger("reconcile") { level, message, fields in
@@ -68,7 +68,7 @@ final class ReconcilerProcess {
         self?.host.enqueue(.finished(key: run.key, result))
       }
     case .cancel(let key): cancellations.removeValue(forKey: key)?()
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .note(let event):
       logger.log(event.isWarning ? .warn : .info, event.text, pairs: event.fields)
     case .stopped(let error):
@@ -79,8 +79,8 @@ final class ReconcilerProcess {
     }
   }
 
-  private func listen(_ options: ReconcilerOptions, loop: EventLoop) throws(Store.Failure)
-    -> HealthPort?
+  private func openMetricsPort(_ options: ReconcilerOptions, loop: EventLoop) throws(Store.Failure)
+    -> HealthServer?
   {
     guard let text = options.metricsAddress else { return nil }
     guard let (name, digits) = text.split(atLast: ":"), let port = UInt16(digits),
@@ -89,18 +89,18 @@ final class ReconcilerProcess {
       throw Store.Failure(
         .invalidOptions, "the metrics address must be an IP address and a port: \(text)")
     }
-    func listen(on port: UInt16) throws(Errno) -> HealthPort {
-      try HealthPort(
+    func openHealthPort(on port: UInt16) throws(Errno) -> HealthServer {
+      try HealthServer(
         on: SocketAddress(address, port: port), loop: loop, logger: logger,
         metrics: metrics.registry.render,
         notReadyReasons: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
     }
     do throws(Errno) {
       do throws(Errno) {
-        return try listen(on: port)
+        return try openHealthPort(on: port)
       } catch {
         guard error == .addressInUse, options.fallsBackToFreePort else { throw error }
-        return try listen(on: 0)
+        return try openHealthPort(on: 0)
       }
     } catch {
       throw Store.Failure(.invalidOptions, "cannot serve metrics on \(text): \(error)")
@@ -109,12 +109,12 @@ final class ReconcilerProcess {
 }
 
 extension Store.Failure {
-  fileprivate init(_ error: PrefixReconciler.Failure) {
+  fileprivate init(_ error: PrefixReconciler.FatalFailure) {
     switch error {
     case .permissionDenied(let action, let prefix):
       self.init(
         .permissionDenied,
-        "permission denied to \(action) \(GoText.quoted(prefix)): "
+        "permission denied to \(action) \(GoStringFormatting.quoted(prefix)): "
           + "'keelson help own-reconcilers' lists the permissions that a reconciler needs")
     case .notAuthenticated(let status):
       self.init(.permissionDenied, "\(status.text): check --user and --password")
@@ -126,14 +126,14 @@ extension Store.Failure {
           + "state under the prefix \(state.text)")
     case .boundToOtherPrefix(let binding, let key):
       let parts = binding.array.split(separator: 0).map { Bytes(Array($0)) }
-      let flags = parts.prefix(1).map { GoText.quoted($0) } + parts.dropFirst().map(\.text)
+      let flags = parts.prefix(1).map { GoStringFormatting.quoted($0) } + parts.dropFirst().map(\.text)
       self.init(
         .invalidOptions,
         "this --actual prefix is already used with --desired \(flags.joined(separator: " ")): to "
           + "change the prefix or the mode, stop all replicas of the reconciler and delete "
           + "the key \(key.text)")
     case .notReconciled(let keys):
-      let names = keys.prefix(20).map { GoText.quoted($0.prefix(200)) }
+      let names = keys.prefix(20).map { GoStringFormatting.quoted($0.prefix(200)) }
       let rest = keys.count > names.count ? ["and \(keys.count - names.count) more"] : []
       self.init(.rejected, "not reconciled: \((names + rest).joined(separator: ", "))")
     case .incomplete(let reason):

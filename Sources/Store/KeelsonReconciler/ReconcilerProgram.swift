@@ -15,7 +15,7 @@ struct ReconcilerProgram {
       throw Store.Failure(.invalidOptions, "no program specified: add -- PROGRAM after the flags")
     }
     let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
-    guard let path = Process.find(name, path: searchPath), let file = try? Files.status(path) else {
+    guard let path = Process.findExecutable(name, path: searchPath), let file = try? Files.status(path) else {
       throw Store.Failure(.invalidOptions, "program not found: \(name)")
     }
     guard file.kind == .file, file.mode & 0o111 != 0 else {
@@ -25,15 +25,15 @@ struct ReconcilerProgram {
     specification.newSession = true
     specification.deathSignal = .kill
     specification.environment = Machine.environment.filter { variable in
-      !RunContext.variables.contains { variable.hasPrefix(bytes: $0 + "=") }
+      !ProgramRunEnvironment.variables.contains { variable.hasPrefix(bytes: $0 + "=") }
     }
     gracePeriod = options.gracePeriod
     // A run needs up to seven descriptors, and the usual soft limit is 1024.
     if options.concurrency > 100 { try? Machine.raiseOpenFilesLimit() }
   }
 
-  func runner(on loop: EventLoop) -> Runner {
-    let sessions = ProgramSessions()
+  func makeRunner(on loop: EventLoop) -> Runner {
+    let sessions = ChildProcessSessions()
     return { run, completion in
       do throws(Errno) {
         return try ReconcilerProgramRun(

@@ -11,14 +11,14 @@ final class ReconcilerProgramRun {
   private let loop: EventLoop
   private let process: Process
   private let gracePeriod: Duration
-  private let sessions: ProgramSessions
-  private var context: RunContext?
-  private let errors: ErrorOutput
+  private let sessions: ChildProcessSessions
+  private var context: ProgramRunEnvironment?
+  private let errors: StandardErrorForwarder
   /// The reader of the standard error. It stays open for background processes of the program.
   private var errorReader: ReadSource?
   private var completion: ((PrefixReconciler.RunResult) -> Void)?
   private var watcher: ProcessWatcher?
-  private var writer: InputWriter?
+  private var writer: StandardInputWriter?
   /// The reader of the standard output, or nil once that is closed.
   private var reader: ReadSource?
   private var output = ByteBuffer()
@@ -30,13 +30,13 @@ final class ReconcilerProgramRun {
   /// Starts the program. The output of a deletion is discarded.
   init(
     _ specification: ProcessSpecification, _ run: PrefixReconciler.Run, gracePeriod: Duration,
-    sessions: ProgramSessions, loop: EventLoop,
+    sessions: ChildProcessSessions, loop: EventLoop,
     _ completion: @escaping (PrefixReconciler.RunResult) -> Void
   ) throws(Errno) {
     (self.loop, self.gracePeriod, self.sessions) = (loop, gracePeriod, sessions)
     self.completion = completion
-    errors = ErrorOutput(key: run.key)
-    let (input, context) = (run.value, try RunContext(run))
+    errors = StandardErrorForwarder(key: run.key)
+    let (input, context) = (run.value, try ProgramRunEnvironment(run))
     self.context = context
     let standardInput = try Pipe()
     let standardOutput = try Pipe()
@@ -57,12 +57,12 @@ final class ReconcilerProgramRun {
         self.completeIfDone()
       }
       reader = try ReadSource(standardOutput.takeReader(), loop: loop) {
-        self.received($0, capturesOutput: input != nil)
+        self.handlePipeRead($0, capturesOutput: input != nil)
       }
-      writer = try InputWriter(standardInput.takeWriter(), input ?? Bytes(), loop: loop)
+      writer = try StandardInputWriter(standardInput.takeWriter(), input ?? Bytes(), loop: loop)
     } catch {
-      ProgramSessions.kill(process.pid)
-      _ = release()
+      ChildProcessSessions.killSession(process.pid)
+      _ = closeAndReap()
       throw error
     }
   }
@@ -76,14 +76,14 @@ final class ReconcilerProgramRun {
     // This fails only if no process of the group is left.
     try? Process.signalGroup(process.pid, .terminate)
     killTimer = loop.schedule(after: gracePeriod) { [self] in
-      ProgramSessions.kill(process.pid)
+      ChildProcessSessions.killSession(process.pid)
       // A process that has left the session may still hold the pipe.
       reader.take()?.cancel()
       completeIfDone()
     }
   }
 
-  private func received(_ result: Result<Bytes, Errno>, capturesOutput: Bool) {
+  private func handlePipeRead(_ result: Result<Bytes, Errno>, capturesOutput: Bool) {
     switch result {
     case .success(let bytes) where !bytes.isEmpty:
       guard capturesOutput, failure == nil else { return }
@@ -101,13 +101,13 @@ final class ReconcilerProgramRun {
   private func completeIfDone() {
     guard hasExited, reader == nil, let completion = completion.take(), let context = context.take()
     else { return }
-    if failure != nil { ProgramSessions.kill(process.pid) }
-    let exit = release()
+    if failure != nil { ChildProcessSessions.killSession(process.pid) }
+    let exit = closeAndReap()
     if let failure { return completion(.failed(reason: failure)) }
     if exit != .exited(code: 0) { errorReader?.readAvailable() }
     let cause = errors.lastLine.map { ": " + $0.prefix(512).text } ?? ""
     switch exit {
-    case .exited(code: 0): completion(context.result(output: output.take()))
+    case .exited(code: 0): completion(context.successResult(output: output.take()))
     case .exited(let code): completion(.failed(reason: "exit status \(code)" + cause))
     case .killed(let signal): completion(.failed(reason: "killed by signal \(signal.number)"))
     case nil: completion(.failed(reason: "the exit status is unknown: SIGCHLD is ignored"))
@@ -115,7 +115,7 @@ final class ReconcilerProgramRun {
   }
 
   /// Closes all descriptors and reaps the process.
-  private func release() -> ProcessExit? {
+  private func closeAndReap() -> ProcessExit? {
     if let killTimer { loop.cancel(killTimer) }
     watcher.take()?.cancel()
     reader.take()?.cancel()
@@ -126,7 +126,7 @@ final class ReconcilerProgramRun {
 }
 
 /// Writes bytes to a pipe without blocking, and then closes it.
-private final class InputWriter: EventSource {
+private final class StandardInputWriter: EventSource {
   private let loop: EventLoop
   private var pipe: FileDescriptor?
   private var remaining: Bytes
@@ -140,7 +140,7 @@ private final class InputWriter: EventSource {
     try loop.register(number, .writable, self)
   }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     do {
       remaining = remaining.dropFirst(try pipe?.writeSome(remaining) ?? remaining.count)
       if remaining.isEmpty { close() }

@@ -6,12 +6,12 @@ import Linux
 ///
 /// The files are in memory and are opened through `/proc`. So they never reach a disk, need no
 /// cleanup, and work in child processes that have closed their inherited descriptors.
-final class RunContext {
+final class ProgramRunEnvironment {
   private final class File {
     let descriptor: FileDescriptor
 
     init(_ content: Bytes) throws(Errno) {
-      descriptor = try Files.inMemory(named: "reconcile")
+      descriptor = try Files.makeMemoryFile(named: "reconcile")
       try descriptor.write(content)
     }
 
@@ -42,13 +42,13 @@ final class RunContext {
   }
 
   /// Returns the result of a program that has exited with status 0.
-  func result(output: Bytes) -> PrefixReconciler.RunResult {
+  func successResult(output: Bytes) -> PrefixReconciler.RunResult {
     let written = (try? requeue.descriptor.read(64, at: 0)) ?? Bytes()
     let text = Bytes(written.array.filter { $0 > UInt8(ascii: " ") }).text
     guard !text.isEmpty else { return .succeeded(output: output) }
     guard let delay = Duration(goText: text) ?? Duration(goText: text + "s"), delay >= .zero else {
       return .failed(
-        reason: "RECONCILE_REQUEUE_FILE contains \(GoText.quoted(text)), not a duration like 30s")
+        reason: "RECONCILE_REQUEUE_FILE contains \(GoStringFormatting.quoted(text)), not a duration like 30s")
     }
     return .succeeded(output: output, requeueAfter: delay)
   }

@@ -1,7 +1,7 @@
 import Base
 
 /// A queue of distinct keys that are processed after the changed keys.
-struct KeyBacklog {
+struct LowPriorityKeyQueue {
   private var order = Deque<Bytes>()
   private var members: Set<Bytes> = []
 

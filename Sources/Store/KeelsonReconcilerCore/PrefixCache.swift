@@ -27,11 +27,11 @@ struct PrefixCache {
   mutating func replace(with list: [KeyValue]) -> [Change] {
     let listed = Set(list.map { $0.key.dropFirst(informer.prefix.count) })
     let deleted = entries.keys.filter { !listed.contains($0) }.sorted()
-    return deleted.compactMap { set($0, nil) } + list.compactMap { apply($0.key, $0) }
+    return deleted.compactMap { set($0, nil) } + list.compactMap { applyWatchEvent($0.key, $0) }
   }
 
   /// Applies one watch event. Returns nil if the cache already had that state.
-  mutating func apply(_ fullKey: Bytes, _ value: KeyValue?) -> Change? {
+  mutating func applyWatchEvent(_ fullKey: Bytes, _ value: KeyValue?) -> Change? {
     // Slices would keep the whole response in memory.
     let entry = value.map {
       Entry(

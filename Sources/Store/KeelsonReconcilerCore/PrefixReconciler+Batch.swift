@@ -4,7 +4,7 @@ import JSON
 
 /// Batch mode, in which all desired keys form the value of the single key `batchKey`.
 extension PrefixReconciler {
-  struct Batch {
+  struct BatchModeState {
     /// The desired keys as they were when the batch was last queued.
     var desired: PrefixCache.Entry?
     var keyCount: Int?
@@ -17,8 +17,8 @@ extension PrefixReconciler {
   private static let debouncesMax = 10
 
   func desiredEntry(_ key: Bytes) -> PrefixCache.Entry? {
-    guard configuration.keys.isBatch else { return entry(key, in: .desired) }
-    return key == ReconcilerKeys.batchKey ? batch.desired : nil
+    guard configuration.keys.isBatch else { return cachedEntry(key, in: .desired) }
+    return key == ReconcilerPrefixes.batchKey ? batch.desired : nil
   }
 
   mutating func debounceBatch() {
@@ -28,21 +28,21 @@ extension PrefixReconciler {
 
   mutating func queueBatchIfDue() {
     guard let due = batch.due, due <= now else { return }
-    readBatch()
-    desiredChanged(ReconcilerKeys.batchKey)
+    buildBatchValue()
+    handleDesiredKeyChange(ReconcilerPrefixes.batchKey)
   }
 
   /// Builds a JSON object of the desired keys. A value that is not UTF-8 is `{"base64": "..."}`.
-  mutating func readBatch() {
+  mutating func buildBatchValue() {
     guard let cache = caches[.desired] else { return }
-    let entries = cache.entries.filter { ReconcilerKeys.isSupported($0.key) }
+    let entries = cache.entries.filter { ReconcilerPrefixes.isSupportedKey($0.key) }
     // `JSONObject` would merge keys that differ only in their Unicode normalization.
     let members = entries.sorted { $0.key < $1.key }.map { key, entry in
       let value: JSONValue =
         entry.value.utf8.map { .string($0) } ?? ["base64": .string(Base64.encode(entry.value))]
       return JSONValue.string(key.text).text() + ":" + value.text()
     }
-    batch = Batch(
+    batch = BatchModeState(
       desired: PrefixCache.Entry(
         value: Bytes("{" + members.joined(separator: ",") + "}\n"), createRevision: 1,
         modRevision: cache.informer.revision), keyCount: members.count)

@@ -14,8 +14,8 @@ extension PrefixReconciler {
   enum LeadershipState { case standby, listing, active }
 
   /// Sends the lease and campaign requests that are due.
-  mutating func maintainCandidacy() {
-    if let call = lease.callDue(now: now) {
+  mutating func sendDueElectionRequests() {
+    if let call = lease.nextDueCall(now: now) {
       send(call, for: lease.id.map { .keepAlive(lease: $0, sentAt: now) } ?? .grant(sentAt: now))
     }
     guard case .none(let retryAt) = candidacy, retryAt ?? now <= now, let id = lease.id else {
@@ -28,14 +28,14 @@ extension PrefixReconciler {
       compare: [Compare(target: .create, key: keys.binding, targetUnion: .createRevision(0))],
       success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.bindingValue)))],
       failure: [RequestOp(request: .range(RangeRequest(key: keys.binding)))])
-    var request = election.campaign(identity: configuration.identity, lease: id)
+    var request = election.campaignTxn(identity: configuration.identity, lease: id)
     request.success.append(RequestOp(request: .txn(bind)))
     request.failure.append(RequestOp(request: .txn(bind)))
     send(.txn(request), for: .campaign(lease: id))
   }
 
   /// Stops if another reconciler's actual prefix overlaps, since one would delete the other's keys.
-  mutating func handleOverlapResult(_ result: StoreResult) {
+  mutating func handlePrefixOverlapCheck(_ result: StoreResult) {
     guard isRunning, !isOverlapChecked else { return }
     candidacy = .none(retryAt: nil)
     guard case .txn(let response) = result else {
@@ -55,11 +55,11 @@ extension PrefixReconciler {
   mutating func handleLeaseGrant(_ result: StoreResult, sentAt: Instant) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
       warn("cannot get a lease for leader election", [["error", result.failureReason]])
-      lease.notGranted(now: now, random: &random)
+      lease.handleGrantFailure(now: now, random: &random)
       return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
-    lease.granted(response.id, now: sentAt)
-    extendDeadline(from: sentAt)
+    lease.handleGrant(response.id, now: sentAt)
+    extendLeadershipDeadline(from: sentAt)
   }
 
   mutating func handleLeaseRenewal(_ id: Int64, _ result: StoreResult, sentAt: Instant) {
@@ -67,15 +67,15 @@ extension PrefixReconciler {
     var remaining: Int64?
     if case .leaseKeepAlive(let seconds) = result { remaining = seconds }
     if result.rejection == .leaseNotFound { remaining = 0 }
-    guard lease.renewed(id, seconds: remaining, now: now) else {
-      return withdraw(because: "the lease expired")
+    guard lease.handleKeepAlive(id, seconds: remaining, now: now) else {
+      return withdrawCandidacy(because: "the lease expired")
     }
-    if remaining != nil { extendDeadline(from: sentAt) }
+    if remaining != nil { extendLeadershipDeadline(from: sentAt) }
   }
 
   /// The store counts the TTL from a time after `sentAt`, so runs that are cancelled at the
   /// deadline end before the lease can expire.
-  private mutating func extendDeadline(from sentAt: Instant) {
+  private mutating func extendLeadershipDeadline(from sentAt: Instant) {
     leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - configuration.gracePeriod)
   }
 
@@ -83,7 +83,7 @@ extension PrefixReconciler {
     guard isRunning, id == lease.id, candidacy == .campaigning else { return }
     guard case .txn(let response) = result else {
       warn("cannot join the leader election", [["error", result.failureReason]])
-      if result.rejection == .leaseNotFound { lease.lost() }
+      if result.rejection == .leaseNotFound { lease.handleExpiry() }
       candidacy = .none(retryAt: now + Backoff.ofCalls.delay(afterFailures: 3, random: &random))
       return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
@@ -101,7 +101,7 @@ extension PrefixReconciler {
   }
 
   /// Gives up the candidacy after the election key was deleted. A new campaign follows.
-  mutating func withdraw(because reason: String) {
+  mutating func withdrawCandidacy(because reason: String) {
     stepDown(because: reason)
     dropCache(.candidates)
     candidacy = .none(retryAt: nil)
@@ -114,9 +114,9 @@ extension PrefixReconciler {
     guard isRunning, case .candidate(let id, let createRevision) = candidacy,
       let candidates = caches[.candidates], candidates.informer.isListed
     else { return }
-    let ownKey = election.candidate(lease: id).dropFirst(election.prefix.count)
+    let ownKey = election.candidateKey(lease: id).dropFirst(election.prefix.count)
     guard candidates.entries[ownKey]?.createRevision == createRevision else {
-      return withdraw(because: "this replica's leader election key was deleted")
+      return withdrawCandidacy(because: "this replica's leader election key was deleted")
     }
     guard isLeaseFresh else { return stepDown(because: "the lease was not renewed in time") }
     guard leadership == .standby else { return }
@@ -129,7 +129,7 @@ extension PrefixReconciler {
     }
     emit(.note(LogMessage(text: "became leader")))
     leadership = .listing
-    for source in Source.leaderOnly { startCache(source) }
+    for source in WatchedPrefix.leaderOnly { startCache(source) }
   }
 
   mutating func stepDown(because reason: String) {
@@ -138,10 +138,10 @@ extension PrefixReconciler {
       .note(
         LogMessage(isWarning: isRunning, text: "lost leadership", fields: [["reason", reason]])))
     leadership = .standby
-    for source in Source.leaderOnly { dropCache(source) }
+    for source in WatchedPrefix.leaderOnly { dropCache(source) }
     abandonJobs()
     queue.removeAll()
-    (backlog, retries, batch) = (KeyBacklog(), KeyBacklog(), Batch())
+    (backlog, retries, batch) = (LowPriorityKeyQueue(), LowPriorityKeyQueue(), BatchModeState())
     (ownWrites, convergedKeys, failingKeys) = ([:], [:], [:])
     (skippedKeys, foreignKeys) = ([], [])
   }

@@ -10,7 +10,7 @@ import Informers
 /// reconciler, and lets a later leader find a key whose run never reported a result. It is written
 /// again before a deletion, to confirm with the store that the key is still not desired.
 extension PrefixReconciler {
-  struct Job {
+  struct KeyJob {
     enum Phase: Equatable {
       case marking
       case running(deadline: Instant)
@@ -68,7 +68,7 @@ extension PrefixReconciler {
     }
   }
 
-  mutating func desiredChanged(_ key: Bytes) {
+  mutating func handleDesiredKeyChange(_ key: Bytes) {
     if retries.remove(key) {
       queue.finish(key, .failed, requirements: [], now: now, random: &random)
     }
@@ -79,48 +79,48 @@ extension PrefixReconciler {
     guard jobs[key] == nil else {
       return queue.finish(key, .failed, requirements: [], now: now, random: &random)
     }
-    let (desired, marker) = (desiredEntry(key), entry(key, in: .markers))
-    let job = Job(
+    let (desired, marker) = (desiredEntry(key), cachedEntry(key, in: .markers))
+    let job = KeyJob(
       desired: desired, batchKeys: batch.keyCount, isRetry: isRetry,
       record: ReconcileRecord(marker?.value ?? Bytes()),
       markerRevision: marker?.modRevision ?? 0)
     jobs[key] = job
     guard singlePass.remaining?.contains(key) != false else {
-      return finish(key, .done(requeueAfter: nil))
+      return finishJob(key, .done(requeueAfter: nil))
     }
-    let hasActual = entry(key, in: .actual) != nil
+    let hasActual = cachedEntry(key, in: .actual) != nil
     if marker == nil, hasActual, !configuration.adoptsKeys { return skipForeignKey(key, job) }
     foreignKeys.remove(key)
-    if desired == nil, marker == nil, !hasActual { return finish(key, .done(requeueAfter: nil)) }
+    if desired == nil, marker == nil, !hasActual { return finishJob(key, .done(requeueAfter: nil)) }
     guard let desired, marker != nil, !uncertainMarkers.contains(key) else {
       return writeMarker(key, job, marker)
     }
     guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
-      job.record.value == desired.value, let output = entry(key, in: .actual)?.value
+      job.record.value == desired.value, let output = cachedEntry(key, in: .actual)?.value
     else { return startRun(key) }
     // The same value was written again, so only its revision is new.
-    store(output, of: key, job, runAgainAt: due)
+    storeOutput(output, of: key, job, runAgainAt: due)
   }
 
-  private mutating func skipForeignKey(_ key: Bytes, _ job: Job) {
+  private mutating func skipForeignKey(_ key: Bytes, _ job: KeyJob) {
     if foreignKeys.insert(key).inserted || job.desired != nil {
       warn(
         "skipping an actual key that this reconciler did not write: delete the key, or pass --adopt",
         [["key", key.text]])
     }
     if job.desired != nil, configuration.runsOnce { singlePass.failed.insert(key) }
-    finish(key, .done(requeueAfter: nil))
+    finishJob(key, .done(requeueAfter: nil))
   }
 
-  private mutating func writeMarker(_ key: Bytes, _ job: Job, _ marker: PrefixCache.Entry?) {
+  private mutating func writeMarker(_ key: Bytes, _ job: KeyJob, _ marker: PrefixCache.Entry?) {
     var compares: [Compare] = []
     if job.desired == nil, !configuration.keys.isBatch {
-      compares.append(isUnchanged(key, in: .desired, since: 0))
+      compares.append(unchangedComparison(key, in: .desired, since: 0))
     }
     if marker == nil, !configuration.adoptsKeys {
-      compares.append(isUnchanged(key, in: .actual, since: 0))
+      compares.append(unchangedComparison(key, in: .actual, since: 0))
     }
-    write(key, job, if: compares, [put(marker?.value ?? Bytes(), at: key, in: .markers)])
+    sendTransaction(key, job, if: compares, [putRequest(marker?.value ?? Bytes(), at: key, in: .markers)])
   }
 
   mutating func startRun(_ key: Bytes) {
@@ -128,7 +128,7 @@ extension PrefixReconciler {
       preconditionFailure("only the leader starts runs")
     }
     // In batch mode, the program would mistake the empty input of a deletion for an empty prefix.
-    if configuration.keys.isBatch, job.desired == nil { return delete(key, job) }
+    if configuration.keys.isBatch, job.desired == nil { return deleteActualKeyAndMarker(key, job) }
     convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)
     emit(
@@ -136,7 +136,7 @@ extension PrefixReconciler {
         Run(
           key: key, value: job.desired?.value,
           revision: job.desired?.modRevision ?? job.markerRevision, fencingToken: created,
-          previousValue: job.record.value, previousOutput: entry(key, in: .actual)?.value)))
+          previousValue: job.record.value, previousOutput: cachedEntry(key, in: .actual)?.value)))
   }
 
   // MARK: - Ending runs
@@ -161,7 +161,7 @@ extension PrefixReconciler {
     requests = requests.filter { if case .write = $0.value { false } else { true } }
   }
 
-  mutating func runFinished(_ key: Bytes, _ result: RunResult) {
+  mutating func handleRunResult(_ key: Bytes, _ result: RunResult) {
     guard let job = jobs[key] else { preconditionFailure("a finished run has a job") }
     switch (job.phase, result) {
     case (.marking, _), (.writing, _): preconditionFailure("a run finishes once")
@@ -178,16 +178,16 @@ extension PrefixReconciler {
         return store(error: "the output exceeds \(Self.outputBytesMax) bytes", of: key, job)
       }
       counters.successfulRuns += 1
-      guard job.desired != nil else { return delete(key, job) }
+      guard job.desired != nil else { return deleteActualKeyAndMarker(key, job) }
       let requeue = requeueAfter.map { min(max($0, .milliseconds(100)), .seconds(365 * 86_400)) }
       let delay = [requeue, configuration.resync].compactMap(\.self).min()
-      store(output, of: key, job, runAgainAt: delay.map { now + $0 })
+      storeOutput(output, of: key, job, runAgainAt: delay.map { now + $0 })
     }
   }
 
   // MARK: - Completion
 
-  mutating func reportFailure(_ key: Bytes, _ job: Job, _ reason: String) {
+  mutating func reportFailure(_ key: Bytes, _ job: KeyJob, _ reason: String) {
     failingKeys[key] = job.desiredRevision
     if singlePass.remaining?.remove(key) != nil { singlePass.failed.insert(key) }
     warn(
@@ -195,13 +195,13 @@ extension PrefixReconciler {
       [["key", key.text], ["event", job.desired == nil ? "delete" : "put"], ["error", reason]])
   }
 
-  mutating func finish(_ key: Bytes, _ outcome: WorkQueue<Bytes>.Outcome) {
+  mutating func finishJob(_ key: Bytes, _ outcome: WorkQueue<Bytes>.Outcome) {
     if outcome != .failed {
       failingKeys[key] = nil
       singlePass.remaining?.remove(key)
     }
     let requiredRevisions = (jobs.removeValue(forKey: key)?.requiredRevisions ?? []).filter {
-      caches[Source.leaderOnly[$0.informer]]?.informer.revision ?? 0 < $0.revision
+      caches[WatchedPrefix.leaderOnly[$0.informer]]?.informer.revision ?? 0 < $0.revision
     }
     queue.finish(key, outcome, requirements: requiredRevisions, now: now, random: &random)
   }

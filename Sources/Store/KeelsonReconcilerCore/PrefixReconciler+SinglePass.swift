@@ -3,7 +3,7 @@ import Informers
 
 /// The mode `runsOnce`, in which each key of the first list is run once and not retried.
 extension PrefixReconciler {
-  struct SinglePass {
+  struct SinglePassState {
     /// The time by which this process must be the leader and have listed the keys.
     var startDeadline: Instant?
     /// The keys that have no result yet; nil before the first list.

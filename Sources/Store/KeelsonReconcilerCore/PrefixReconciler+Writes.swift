@@ -12,7 +12,7 @@ extension PrefixReconciler {
 
   /// Stores an output with the revision that it belongs to, even if the desired key has changed
   /// since. Otherwise a key that changes faster than its program runs would never get a result.
-  mutating func store(_ output: Bytes, of key: Bytes, _ job: Job, runAgainAt due: Instant?) {
+  mutating func storeOutput(_ output: Bytes, of key: Bytes, _ job: KeyJob, runAgainAt due: Instant?) {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
@@ -25,88 +25,88 @@ extension PrefixReconciler {
     }
     convergedKeys[key] = .some(due)
     let outcome = WorkQueue<Bytes>.Outcome.done(requeueAfter: due.map { $0 - now })
-    let actual = entry(key, in: .actual)
-    var operations = [put(record.encoded, at: key, in: .markers)]
+    let actual = cachedEntry(key, in: .actual)
+    var operations = [putRequest(record.encoded, at: key, in: .markers)]
     if actual?.value != output {
       ownWrites[key] = output
-      operations.append(put(output, at: key, in: .actual))
+      operations.append(putRequest(output, at: key, in: .actual))
     } else if record == job.record, actual?.modRevision ?? 0 <= job.markerRevision {
-      return finish(key, outcome)
+      return finishJob(key, outcome)
     }
     jobs[key]?.phase = .writing(outcome)
-    write(
-      key, job, if: [isUnchanged(key, in: .actual, since: actual?.modRevision ?? 0)], operations)
+    sendTransaction(
+      key, job, if: [unchangedComparison(key, in: .actual, since: actual?.modRevision ?? 0)], operations)
   }
 
-  mutating func store(error: String, of key: Bytes, _ job: Job) {
+  mutating func store(error: String, of key: Bytes, _ job: KeyJob) {
     reportFailure(key, job, error)
     var record = job.record
     record.error = Bytes(error).prefix(Self.errorBytesMax).text
     record.errorRevision = job.desiredRevision
-    guard record != job.record else { return finish(key, .failed) }
+    guard record != job.record else { return finishJob(key, .failed) }
     jobs[key]?.phase = .writing(.failed)
-    write(key, job, if: [], [put(record.encoded, at: key, in: .markers)])
+    sendTransaction(key, job, if: [], [putRequest(record.encoded, at: key, in: .markers)])
   }
 
   /// Deletes the actual key and the marker. If the key is desired again, it is already queued.
-  mutating func delete(_ key: Bytes, _ job: Job) {
+  mutating func deleteActualKeyAndMarker(_ key: Bytes, _ job: KeyJob) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
-    write(
+    sendTransaction(
       key, job, if: [],
-      [Source.markers, .actual].map { .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0))) })
+      [WatchedPrefix.markers, .actual].map { .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0))) })
   }
 
   // MARK: - Transactions
 
   /// Sends a transaction whose first operation changes the marker. Comparing the marker's revision
   /// prevents a delayed transaction from undoing a later one.
-  mutating func write(
-    _ key: Bytes, _ job: Job, if compares: [Compare], _ operations: [RequestOp.Request]
+  mutating func sendTransaction(
+    _ key: Bytes, _ job: KeyJob, if compares: [Compare], _ operations: [RequestOp.Request]
   ) {
     guard case .candidate(let id, let created) = candidacy else {
       preconditionFailure("only the leader writes")
     }
     let request = TxnRequest(
-      compare: election.fence(lease: id, created: created) + compares
-        + [isUnchanged(key, in: .markers, since: job.markerRevision)],
+      compare: election.leadershipCompares(lease: id, created: created) + compares
+        + [unchangedComparison(key, in: .markers, since: job.markerRevision)],
       success: operations.map { RequestOp(request: $0) }, failure: [election.readCandidates])
     send(.txn(request), for: .write(key: key))
   }
 
-  mutating func writeCompleted(_ key: Bytes, _ result: StoreResult) {
+  mutating func handleWriteResult(_ key: Bytes, _ result: StoreResult) {
     guard let job = jobs[key], case .candidate(let id, let created) = candidacy else {
       preconditionFailure("stepping down drops all writes")
     }
     if case .txn(let response) = result, response.succeeded {
-      return writeCommitted(key, job, response)
+      return handleCommittedWrite(key, job, response)
     }
     (ownWrites[key], convergedKeys[key]) = (nil, nil)
     // The store's `--max-request-bytes` may be lower than the default.
     if let (output, due) = job.recordedResult, result.rejection?.isRequestTooLarge == true {
-      return store(output, of: key, job, runAgainAt: due)
+      return storeOutput(output, of: key, job, runAgainAt: due)
     }
     guard case .txn(let response) = result else {
       reportFailure(key, job, "cannot write to the store: \(result.failureReason)")
-      finish(key, .failed)
+      finishJob(key, .failed)
       return stopIfDenied(
         result.rejection, to: .write, prefix(of: job.phase == .marking ? .markers : .actual))
     }
-    guard election.fenceHeld(in: response, lease: id, created: created) else {
+    guard election.wasLeader(in: response, lease: id, created: created) else {
       counters.fencedWrites += 1
-      return withdraw(
+      return withdrawCandidacy(
         because: "the store rejected a write because this replica is no longer the leader")
     }
     counters.conflicts += 1
-    finish(key, .failed)
+    finishJob(key, .failed)
   }
 
-  private mutating func writeCommitted(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
+  private mutating func handleCommittedWrite(_ key: Bytes, _ job: KeyJob, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
     uncertainMarkers.remove(key)
     jobs[key]?.markerRevision = revision
     jobs[key]?.requiredRevisions.append(
-      .init(informer: Source.markers.rawValue, revision: revision))
+      .init(informer: WatchedPrefix.markers.rawValue, revision: revision))
     guard case .writing(let outcome) = job.phase else { return startRun(key) }
     let changedActual =
       switch response.responses.dropFirst().first?.response {
@@ -117,22 +117,22 @@ extension PrefixReconciler {
       }
     if changedActual {
       jobs[key]?.requiredRevisions.append(
-        .init(informer: Source.actual.rawValue, revision: revision))
+        .init(informer: WatchedPrefix.actual.rawValue, revision: revision))
       counters.writes += 1
     }
-    finish(key, outcome)
+    finishJob(key, outcome)
   }
 
-  private func fullKey(_ key: Bytes, in source: Source) -> Bytes {
+  private func fullKey(_ key: Bytes, in source: WatchedPrefix) -> Bytes {
     Bytes(joining: [prefix(of: source), key])
   }
 
-  func put(_ value: Bytes, at key: Bytes, in source: Source) -> RequestOp.Request {
+  func putRequest(_ value: Bytes, at key: Bytes, in source: WatchedPrefix) -> RequestOp.Request {
     .put(PutRequest(key: fullKey(key, in: source), value: value))
   }
 
   /// A compare of the key's modification revision, which is 0 for a missing key.
-  func isUnchanged(_ key: Bytes, in source: Source, since revision: Int64) -> Compare {
+  func unchangedComparison(_ key: Bytes, in source: WatchedPrefix, since revision: Int64) -> Compare {
     Compare(target: .mod, key: fullKey(key, in: source), targetUnion: .modRevision(revision))
   }
 }

@@ -13,7 +13,7 @@ import Informers
 /// every write of the previous leader.
 public struct PrefixReconciler: Core {
   public struct Configuration: Sendable {
-    public let keys: ReconcilerKeys
+    public let keys: ReconcilerPrefixes
     /// The value of this process's election key.
     public let identity: String
     public let entropy: UInt64
@@ -32,7 +32,7 @@ public struct PrefixReconciler: Core {
     /// The interval at which unchanged keys are run again, or nil for never.
     public var resync: Duration?
 
-    public init(keys: ReconcilerKeys, identity: String, entropy: UInt64) {
+    public init(keys: ReconcilerPrefixes, identity: String, entropy: UInt64) {
       self.keys = keys
       self.identity = identity
       self.entropy = entropy
@@ -62,7 +62,7 @@ public struct PrefixReconciler: Core {
   }
 
   /// An error that no retry can fix.
-  public enum Failure: Equatable, Sendable {
+  public enum FatalFailure: Equatable, Sendable {
     public enum Access: Sendable { case read, write }
 
     case permissionDenied(Access, prefix: Bytes)
@@ -95,7 +95,7 @@ public struct PrefixReconciler: Core {
     case wake(Instant)
     case note(LogMessage)
     /// The last effect. `error` is nil if `stop` caused it.
-    case stopped(error: Failure?)
+    case stopped(error: FatalFailure?)
   }
 
   /// The maximum size of an actual value. It leaves room for the rest of a transaction within the
@@ -103,20 +103,20 @@ public struct PrefixReconciler: Core {
   public static let outputBytesMax = 1 << 20
 
   /// The watched prefixes. The raw value is the informer's index in the work queue.
-  enum Source: Int, CaseIterable {
+  enum WatchedPrefix: Int, CaseIterable {
     case desired, actual, markers, candidates
 
     /// The prefixes that only the leader watches.
-    static let leaderOnly: [Source] = [.desired, .actual, .markers]
+    static let leaderOnly: [WatchedPrefix] = [.desired, .actual, .markers]
   }
 
   /// The purpose of a request in flight.
-  enum Request: Equatable {
+  enum RequestPurpose: Equatable {
     case grant(sentAt: Instant)
     case keepAlive(lease: Int64, sentAt: Instant)
     case overlapQuery
     case campaign(lease: Int64)
-    case list(Source)
+    case list(WatchedPrefix)
     /// The transaction of the key's job.
     case write(key: Bytes)
     case revoke
@@ -143,18 +143,18 @@ public struct PrefixReconciler: Core {
   var leadership = LeadershipState.standby
   /// The other replica that was last logged as the leader.
   var reportedLeader: Bytes?
-  var caches: [Source: PrefixCache] = [:]
+  var caches: [WatchedPrefix: PrefixCache] = [:]
 
   var queue = WorkQueue<Bytes>(
-    informers: Source.leaderOnly.count,
+    informers: WatchedPrefix.leaderOnly.count,
     backoff: Backoff(first: .milliseconds(100), longest: .seconds(30)))
   /// The unchanged keys that a new leader still has to run.
-  var backlog = KeyBacklog()
+  var backlog = LowPriorityKeyQueue()
   /// The failing keys that were dequeued and are waiting for a free slot.
-  var retries = KeyBacklog()
-  var batch = Batch()
-  var singlePass = SinglePass()
-  var jobs: [Bytes: Job] = [:]
+  var retries = LowPriorityKeyQueue()
+  var batch = BatchModeState()
+  var singlePass = SinglePassState()
+  var jobs: [Bytes: KeyJob] = [:]
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
   /// The keys whose marker may still be deleted by a transaction with an unknown outcome.
@@ -167,10 +167,10 @@ public struct PrefixReconciler: Core {
   /// The actual keys that this reconciler did not write, and leaves unchanged.
   var foreignKeys: Set<Bytes> = []
 
-  var requests: [StoreCallID: Request] = [:]
+  var requests: [StoreCallID: RequestPurpose] = [:]
   private var lastID: UInt64 = 0
   private var phase = Phase.running
-  private var fatalFailure: Failure?
+  private var fatalFailure: FatalFailure?
   private var pendingEffects: [Effect] = []
 
   public init(_ configuration: Configuration) {
@@ -183,7 +183,7 @@ public struct PrefixReconciler: Core {
 
   var isRunning: Bool { phase == .running }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     guard phase != .stopped else { return }
     now = moment.instant
     // After a pause, the events may be older than the loss of leadership.
@@ -194,11 +194,11 @@ public struct PrefixReconciler: Core {
       case .stop: stop(error: configuration.runsOnce ? .incomplete("it was stopped") : nil)
       case .store(.completed(let id, let result)): handle(result, of: id)
       case .store(.delivered(let watch, let delivery)): handle(delivery, of: watch)
-      case .finished(let key, let result): runFinished(key, result)
+      case .finished(let key, let result): handleRunResult(key, result)
       }
     }
     if isRunning {
-      maintainCandidacy()
+      sendDueElectionRequests()
       retryLists()
       updateLeadership()
       cancelTimedOutRuns()
@@ -229,10 +229,10 @@ public struct PrefixReconciler: Core {
     switch requests.removeValue(forKey: id) {
     case .grant(let sentAt): handleLeaseGrant(result, sentAt: sentAt)
     case .keepAlive(let lease, let sentAt): handleLeaseRenewal(lease, result, sentAt: sentAt)
-    case .overlapQuery: handleOverlapResult(result)
+    case .overlapQuery: handlePrefixOverlapCheck(result)
     case .campaign(let lease): handleCampaignResult(result, lease: lease)
-    case .list(let source): pageReceived(result, of: source)
-    case .write(let key): writeCompleted(key, result)
+    case .list(let source): handleListPage(result, of: source)
+    case .write(let key): handleWriteResult(key, result)
     case .revoke: finishStopping()
     case nil: break
     }
@@ -240,7 +240,7 @@ public struct PrefixReconciler: Core {
 
   // MARK: - Stopping
 
-  mutating func stop(error: Failure?) {
+  mutating func stop(error: FatalFailure?) {
     guard isRunning else { return }
     fatalFailure = error
     phase = .cancelling(until: now + configuration.gracePeriod + .seconds(2))
@@ -262,7 +262,7 @@ public struct PrefixReconciler: Core {
   }
 
   /// Stops if the store denied access. A replica that cannot work must not remain the leader.
-  mutating func stopIfDenied(_ status: EtcdStatus?, to action: Failure.Access, _ prefix: Bytes) {
+  mutating func stopIfDenied(_ status: EtcdStatus?, to action: FatalFailure.Access, _ prefix: Bytes) {
     if let status, status == .userNameEmpty || status == .authenticationFailed {
       return stop(error: .notAuthenticated(status))
     }
@@ -283,7 +283,7 @@ public struct PrefixReconciler: Core {
     return lastID
   }
 
-  mutating func send(_ call: StoreCall, for request: Request) {
+  mutating func send(_ call: StoreCall, for request: RequestPurpose) {
     let id = StoreCallID(nextID())
     requests[id] = request
     emit(.store(.call(id, call)))

@@ -12,7 +12,7 @@ import EtcdAPI
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
 /// the same actual prefix join the same election. If every host runs the program, each writes under
 /// `ACTUAL<host>/` and has its election and markers under `/reconcilers/<ACTUAL>/hosts/<host>/`.
-public struct ReconcilerKeys: Hashable, Sendable {
+public struct ReconcilerPrefixes: Hashable, Sendable {
   /// The reason why a pair of prefixes is invalid.
   public enum Failure: Error, Equatable, CustomStringConvertible {
     case empty
@@ -24,13 +24,13 @@ public struct ReconcilerKeys: Hashable, Sendable {
       switch self {
       case .empty: "the key prefixes --desired and --actual are required, and neither may be empty"
       case .overlapping(let desired, let actual):
-        "the desired prefix \(GoText.quoted(desired)) and the actual prefix "
-          + "\(GoText.quoted(actual)) overlap: neither may start with the other"
+        "the desired prefix \(GoStringFormatting.quoted(desired)) and the actual prefix "
+          + "\(GoStringFormatting.quoted(actual)) overlap: neither may start with the other"
       case .reserved(let prefix, let reserved):
-        "the prefix \(GoText.quoted(prefix)) overlaps \(reserved), which Keelson uses: "
+        "the prefix \(GoStringFormatting.quoted(prefix)) overlaps \(reserved), which Keelson uses: "
           + "choose another one"
       case .invalidHost(let name):
-        "the host name \(GoText.quoted(name)) must have 1 to 253 bytes and no slash"
+        "the host name \(GoStringFormatting.quoted(name)) must have 1 to 253 bytes and no slash"
       }
     }
   }
@@ -62,20 +62,20 @@ public struct ReconcilerKeys: Hashable, Sendable {
       throw .invalidHost(host)
     }
     if desired.isEmpty || actual.isEmpty { throw .empty }
-    if Self.overlap(desired, actual) { throw .overlapping(desired: desired, actual: actual) }
+    if Self.prefixesOverlap(desired, actual) { throw .overlapping(desired: desired, actual: actual) }
     let reserved = [(desired, "/reconcilers/")] + Self.reservedPrefixes.map { (actual, $0) }
-    for (prefix, other) in reserved where Self.overlap(prefix, other) {
+    for (prefix, other) in reserved where Self.prefixesOverlap(prefix, other) {
       throw .reserved(prefix, overlaps: other)
     }
     self.desired = Bytes(desired)
     self.actual = Bytes(actual + (host.map { $0 + "/" } ?? ""))
-    state = Self.state(of: Bytes(actual))
+    state = Self.statePrefix(of: Bytes(actual))
     (self.isBatch, self.host) = (isBatch, host)
   }
 
   /// Returns the keys of every reconciler that could write this actual prefix, or a prefix for each
   /// host below it. One exists if its `binding` has its `bindingValue`.
-  public static func candidates(desired: Bytes, actual: Bytes) -> [ReconcilerKeys] {
+  public static func possibleReconcilers(desired: Bytes, actual: Bytes) -> [ReconcilerPrefixes] {
     guard let desired = desired.utf8, let actualText = actual.utf8 else { return [] }
     var locations: [(actual: String, host: String?)] = [(actualText, nil), (actualText, "HOST")]
     if actualText.hasSuffix(bytes: "/"),
@@ -85,13 +85,13 @@ public struct ReconcilerKeys: Hashable, Sendable {
     }
     return locations.flatMap { location in
       [false, true].compactMap {
-        try? ReconcilerKeys(
+        try? ReconcilerPrefixes(
           desired: desired, actual: location.actual, isBatch: $0, host: location.host)
       }
     }
   }
 
-  private static func state(of actual: Bytes) -> Bytes {
+  private static func statePrefix(of actual: Bytes) -> Bytes {
     Bytes("/reconcilers/\(actual.array.map(percentEncoded).joined())/")
   }
 
@@ -104,7 +104,7 @@ public struct ReconcilerKeys: Hashable, Sendable {
     ]
     // A transaction has at most 128 operations by default.
     let shared = actual.count - (host.map { $0.utf8.count + 1 } ?? 0)
-    let parts = (1..<min(shared, 127)).map { Self.state(of: actual.prefix($0)) }
+    let parts = (1..<min(shared, 127)).map { Self.statePrefix(of: actual.prefix($0)) }
     let ranges = extensions + parts.map { ($0, KeyRanges.end(ofPrefix: $0)) }
     return TxnRequest(
       success: ranges.map { key, end in
@@ -130,11 +130,11 @@ public struct ReconcilerKeys: Hashable, Sendable {
   /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
   /// empty key is rejected, because a script that uses `directory/$KEY` would act on the entire
   /// directory.
-  public static func isSupported(_ key: Bytes) -> Bool {
+  public static func isSupportedKey(_ key: Bytes) -> Bool {
     (1...keyBytesMax).contains(key.count) && key.firstOffset { $0 == 0 } == nil && key.utf8 != nil
   }
 
-  private static func overlap(_ first: String, _ second: String) -> Bool {
+  private static func prefixesOverlap(_ first: String, _ second: String) -> Bool {
     first.utf8.starts(with: second.utf8) || second.utf8.starts(with: first.utf8)
   }
 

@@ -2,14 +2,14 @@ import Synchronization
 
 extension Store {
   /// The reconcilers and lock holders of a client, which must end before its connections do.
-  final class Activities: Sendable {
-    private struct Activity {
+  final class BackgroundTasks: Sendable {
+    private struct TaskHandle {
       let cancel: @Sendable () -> Void
       let wait: @Sendable () async -> Void
     }
 
     private struct State {
-      var running: [Int: Activity] = [:]
+      var running: [Int: TaskHandle] = [:]
       var count = 0
       var isClosed = false
     }
@@ -18,7 +18,7 @@ extension Store {
 
     /// Adds a task and returns its ID. After `cancelAll`, the task is cancelled immediately.
     fileprivate func add<Value: Sendable>(_ task: Task<Value, Never>) -> Int {
-      let activity = Activity(cancel: { task.cancel() }, wait: { _ = await task.value })
+      let activity = TaskHandle(cancel: { task.cancel() }, wait: { _ = await task.value })
       let (id, isClosed) = state.withLock { state in
         state.count += 1
         state.running[state.count] = activity
@@ -41,7 +41,7 @@ extension Store {
   }
 
   /// Runs `body` in a task that is cancelled together with the current one, or by `close`.
-  package func untilClosed<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async
+  package func runUntilClosed<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async
     -> Value
   {
     let task = Task { await body() }

@@ -23,9 +23,9 @@ extension Store {
     _ name: String, value: [UInt8] = [], leaseSeconds: Int64 = 10,
     _ body: @escaping @Sendable (Lock) async throws -> Value
   ) async throws -> Value {
-    try await untilClosed { [self] () async -> Result<Value, any Error> in
+    try await runUntilClosed { [self] () async -> Result<Value, any Error> in
       do {
-        return .success(try await hold(name, Bytes(value), leaseSeconds: leaseSeconds, body))
+        return .success(try await runHoldingLock(name, Bytes(value), leaseSeconds: leaseSeconds, body))
       } catch {
         return .failure(error)
       }
@@ -34,12 +34,12 @@ extension Store {
 
   /// Returns the key and the value of a lock's holder, or nil if nobody holds the lock.
   public func holder(ofLock name: String) async throws(Failure) -> Entry? {
-    var oldest = RangeRequest(prefix: LockCandidate.prefix(of: name))
+    var oldest = RangeRequest(prefix: LockCandidate.keyPrefix(of: name))
     (oldest.sortTarget, oldest.sortOrder, oldest.limit) = (.create, .ascend, 1)
-    return try await request { try await $0.range(oldest) }.kvs.first.map(Entry.init)
+    return try await performRequest { try await $0.range(oldest) }.kvs.first.map(Entry.init)
   }
 
-  private func hold<Value: Sendable>(
+  private func runHoldingLock<Value: Sendable>(
     _ name: String, _ value: Bytes, leaseSeconds: Int64,
     _ body: @escaping @Sendable (Lock) async throws -> Value
   ) async throws -> Value {
@@ -47,13 +47,13 @@ extension Store {
     let candidate = LockCandidate(name: name, lease: lease.id, client: client)
     let result = await firstResult(
       of: {
-        let held = try await self.request { _ in try await candidate.acquire(value: value) }
+        let held = try await self.performRequest { _ in try await candidate.acquire(value: value) }
         let lock = Lock(key: candidate.key.text, fencingToken: held.kvs.first?.createRevision ?? 0)
         return try await firstResult(of: { try await body(lock) }) {
-          try await self.request { _ in try await candidate.awaitLoss(of: held) }
+          try await self.performRequest { _ in try await candidate.awaitLoss(of: held) }
         }.get()
       },
-      while: { try await self.request { _ in try await candidate.renew() } })
+      while: { try await self.performRequest { _ in try await candidate.keepLeaseAlive() } })
     // A new task does not inherit cancellation. If the request fails, the lease expires instead.
     await Task { try? await revoke(lease) }.value
     return try result.get()

@@ -5,7 +5,7 @@ package import StoreCommands
 
 extension Store.Options {
   /// Fills in the unset options by the rules of `keelson store`.
-  func resolved() throws(Store.Failure) -> ClientConfiguration {
+  func resolvedConfiguration() throws(Store.Failure) -> ClientConfiguration {
     var flags = FlagSet(storeClient: "")
     flags.declareConnectionFlags()
     let settings = [
@@ -15,7 +15,7 @@ extension Store.Options {
     ]
     do {
       let arguments = settings.compactMap { name, value in value.map { "--\(name)=\($0)" } }
-      return try flags.parse(arguments, environment: flags.connectionVariables).connection()
+      return try flags.parse(arguments, environment: flags.connectionVariables).clientConfiguration()
     } catch {
       throw Store.Failure(.invalidOptions, (error as? CommandFailure)?.message ?? "\(error)")
     }
@@ -48,7 +48,7 @@ extension FlagSet {
 extension FlagValues {
   /// Returns the settings of `declareConnectionFlags`. A service has no terminal, so a missing
   /// password is an error and not a prompt.
-  package func connection() throws(CommandFailure) -> ClientConfiguration {
+  package func clientConfiguration() throws(CommandFailure) -> ClientConfiguration {
     var configuration = try ClientConfiguration(self)
     if !boolean("insecure-transport") {
       configuration.endpoints = configuration.endpoints.map {

@@ -148,7 +148,7 @@ extension Store {
     if comparisons: [Comparison] = [], then: [Request], else otherwise: [Request] = []
   ) async throws(Failure) -> Response {
     let transaction = TxnRequest(comparisons, then, otherwise)
-    let response = try await request { try await $0.txn(transaction) }
+    let response = try await performRequest { try await $0.txn(transaction) }
     return Response(.txn(response), revision: response.header?.revision ?? 0)
   }
 }

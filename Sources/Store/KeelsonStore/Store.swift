@@ -37,14 +37,14 @@ public final class Store: Sendable {
   package let client: StoreClient
   /// The event loop of the connections. It runs on a thread of its own.
   package let loop: EventLoop
-  let activities = Activities()
+  let activities = BackgroundTasks()
 
   /// The number of keys in one response of `list`.
   private static let pageKeysMax: Int64 = 500
 
   /// Creates a client. Throws if the options are invalid, but not if the store is down.
   public convenience init(_ options: Options = Options()) async throws(Failure) {
-    let configuration = try options.resolved()
+    let configuration = try options.resolvedConfiguration()
     try await self.init { loop in
       try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
@@ -53,7 +53,7 @@ public final class Store: Sendable {
   }
 
   package init(makeClient: (EventLoop) throws -> StoreClient) async throws(Failure) {
-    let loop = try await Self.startLoop()
+    let loop = try await Self.startEventLoop()
     do {
       client = try makeClient(loop)
     } catch {
@@ -78,7 +78,7 @@ public final class Store: Sendable {
     await client.close()
   }
 
-  private static func startLoop() async throws(Failure) -> EventLoop {
+  private static func startEventLoop() async throws(Failure) -> EventLoop {
     let result: Result<EventLoop, Errno> = await withCheckedContinuation { continuation in
       do throws(Errno) {
         try Thread.start(name: "store-client") {
@@ -97,7 +97,7 @@ public final class Store: Sendable {
 
   /// Returns the key's entry, or nil if the key does not exist.
   public func get(_ key: String) async throws(Failure) -> Entry? {
-    try await request { try await $0.get(Bytes(key)) }.map(Entry.init)
+    try await performRequest { try await $0.get(Bytes(key)) }.map(Entry.init)
   }
 
   /// Returns all entries whose keys start with `prefix`, in key order, as of one revision. A watch
@@ -107,7 +107,7 @@ public final class Store: Sendable {
     range.limit = Self.pageKeysMax
     var entries: [Entry] = []
     while true {
-      let page = try await request { try await $0.range(range) }
+      let page = try await performRequest { try await $0.range(range) }
       if range.revision == 0 { range.revision = page.header?.revision ?? 0 }
       entries += page.kvs.map(Entry.init)
       guard page.more, let last = page.kvs.last else { return (entries, range.revision) }
@@ -121,13 +121,13 @@ public final class Store: Sendable {
     -> Int64
   {
     let put = PutRequest(key: Bytes(key), value: Bytes(value), lease: lease?.id ?? 0)
-    return try await request { try await $0.put(put) }.header?.revision ?? 0
+    return try await performRequest { try await $0.put(put) }.header?.revision ?? 0
   }
 
   /// Deletes the key and returns whether it existed.
   @discardableResult
   public func delete(_ key: String) async throws(Failure) -> Bool {
-    try await request { try await $0.deleteRange(DeleteRangeRequest(key: Bytes(key))) }.deleted > 0
+    try await performRequest { try await $0.deleteRange(DeleteRangeRequest(key: Bytes(key))) }.deleted > 0
   }
 
   /// Applies all operations atomically if all conditions hold. Returns the store's revision
@@ -136,7 +136,7 @@ public final class Store: Sendable {
     async throws(Failure) -> Int64?
   {
     let txn = TxnRequest(compare: conditions.map(\.compare), success: operations.map(\.request))
-    let response = try await request { try await $0.txn(txn) }
+    let response = try await performRequest { try await $0.txn(txn) }
     return response.succeeded ? response.header?.revision ?? 0 : nil
   }
 
@@ -153,20 +153,20 @@ public final class Store: Sendable {
 
   /// Creates a lease that expires unless it is renewed within `seconds`.
   public func grantLease(seconds: Int64) async throws(Failure) -> Lease {
-    Lease(id: try await request { try await $0.leaseGrant(ttl: seconds) }.id)
+    Lease(id: try await performRequest { try await $0.leaseGrant(ttl: seconds) }.id)
   }
 
   /// Renews the lease until the task is cancelled. Throws `leaseExpired` if the lease expires.
   public func keepAlive(_ lease: Lease) async throws(Failure) {
-    try await request { for try await _ in $0.keepAlive(id: lease.id) {} }
+    try await performRequest { for try await _ in $0.keepAlive(id: lease.id) {} }
   }
 
   /// Revokes the lease, which deletes its keys.
   public func revoke(_ lease: Lease) async throws(Failure) {
-    _ = try await request { try await $0.leaseRevoke(id: lease.id) }
+    _ = try await performRequest { try await $0.leaseRevoke(id: lease.id) }
   }
 
-  func request<Value>(_ body: (StoreClient) async throws -> Value) async throws(Failure)
+  func performRequest<Value>(_ body: (StoreClient) async throws -> Value) async throws(Failure)
     -> Value
   {
     // Releasing the store would cancel the request.

@@ -8,18 +8,18 @@ import StoreClient
 import StoreClientCore
 
 /// The connector of a client whose only member is in memory.
-struct MemoryConnector: MemberConnector, Sendable {
-  private let member: LoopBound<MemoryMember>
+struct InMemoryConnector: MemberConnector, Sendable {
+  private let member: LoopBound<InMemoryMember>
 
   init(loop: EventLoop) {
-    member = LoopBound(on: loop) { MemoryMember(loop: loop) }
+    member = LoopBound(on: loop) { InMemoryMember(loop: loop) }
   }
 
   func connect(to endpoint: StoreEndpoint) -> any MemberConnection { member.value }
 }
 
 /// An in-memory member that applies requests directly to a key space, without Raft or a disk.
-private final class MemoryMember: MemberConnection {
+private final class InMemoryMember: MemberConnection {
   private unowned let loop: EventLoop
   private let start = Machine.now()
   private var keySpace = KeySpace()
@@ -42,7 +42,7 @@ private final class MemoryMember: MemberConnection {
     _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream {
-    let stream = MemoryStream()
+    let stream = InMemoryStream()
     loop.submitLocally { [self] in
       guard !stream.isCancelled else { return }
       do throws(EtcdStatus) {
@@ -60,17 +60,17 @@ private final class MemoryMember: MemberConnection {
       switch method {
       case .range:
         var buffer = ByteBuffer()
-        try keySpace.range(RequestCheck.range(body), identity: nil, header: header, into: &buffer)
+        try keySpace.writeRangeResponse(RequestValidator.decodeValidRange(body), identity: nil, header: header, into: &buffer)
         return buffer.take()
-      case .put: return try apply(.put, RequestCheck.put(body).encoded)
-      case .deleteRange: return try apply(.deleteRange, RequestCheck.deleteRange(body).encoded)
-      case .txn: return try apply(.transaction, RequestCheck.transaction(body).encoded)
+      case .put: return try applyCommand(.put, RequestValidator.decodeValidPut(body).encoded)
+      case .deleteRange: return try applyCommand(.deleteRange, RequestValidator.decodeValidDeleteRange(body).encoded)
+      case .txn: return try applyCommand(.transaction, RequestValidator.decodeValidTransaction(body).encoded)
       case .leaseGrant:
         lastID += 1
-        let grant = try RequestCheck.leaseGrant(body, ttlMin: 2, chosenID: Int64(lastID))
-        return try apply(.leaseGrant, grant.encoded)
-      case .leaseRevoke: return try apply(.leaseRevoke, body)
-      case .leaseKeepAlive: return try apply(.leaseRenew, body)
+        let grant = try RequestValidator.prepareLeaseGrant(body, ttlMin: 2, chosenID: Int64(lastID))
+        return try applyCommand(.leaseGrant, grant.encoded)
+      case .leaseRevoke: return try applyCommand(.leaseRevoke, body)
+      case .leaseKeepAlive: return try applyCommand(.leaseRenew, body)
       default: break
       }
     } catch {
@@ -79,7 +79,7 @@ private final class MemoryMember: MemberConnection {
     throw EtcdStatus(code: 12, text: "the in-memory store does not serve \(method.rawValue)")
   }
 
-  private func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  private func applyCommand(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     let outcomes = apply([
       KVCommand(kind: kind, origin: Self.id, request: 0, identity: nil, body: body)
     ])
@@ -110,11 +110,11 @@ private final class MemoryMember: MemberConnection {
 
   // MARK: - Watches
 
-  func open(
+  func openStream(
     _ method: MethodPath, _ first: Bytes, token: String?, handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     lastID += 1
-    let (number, stream) = (lastID, MemoryStream())
+    let (number, stream) = (lastID, InMemoryStream())
     watches[number] = handler
     stream.onMessage = { [self] message in loop.submitLocally { self.receive(message, on: number) }
     }
@@ -129,7 +129,7 @@ private final class MemoryMember: MemberConnection {
   private func receive(_ message: Bytes, on stream: UInt64) {
     guard watches[stream] != nil, let request = try? WatchRequest(decoding: message) else { return }
     var output = WatchOutput()
-    keySpace.watch(
+    keySpace.handleWatchRequest(
       stream: stream, request: request, identity: nil, now: Machine.now(), header: header,
       into: &output)
     notifyWatches(output)
@@ -137,7 +137,7 @@ private final class MemoryMember: MemberConnection {
 
   private func notifyWatches(_ pendingOutput: WatchOutput) {
     var output = pendingOutput
-    while keySpace.pumpWatches(
+    while keySpace.deliverWatchEvents(
       bytesMax: 1 << 20, now: Machine.now(), progressPeriod: .seconds(600), header: header,
       into: &output)
     {}
@@ -146,7 +146,7 @@ private final class MemoryMember: MemberConnection {
   }
 }
 
-private final class MemoryStream: MemberStream {
+private final class InMemoryStream: MemberStream {
   var onMessage: (Bytes) -> Void = { _ in }
   var onCancel: () -> Void = {}
   private(set) var isCancelled = false

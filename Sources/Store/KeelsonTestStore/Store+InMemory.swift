@@ -9,7 +9,7 @@ extension Store {
   /// leases behave the same. Reconcilers and locks work on it.
   public static func inMemory() async throws(Failure) -> Store {
     try await Store { loop in
-      try StoreClient(connector: MemoryConnector(loop: loop), loop: loop)
+      try StoreClient(connector: InMemoryConnector(loop: loop), loop: loop)
     }
   }
 }

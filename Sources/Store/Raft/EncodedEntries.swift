@@ -17,14 +17,14 @@ public struct EncodedEntries: Sendable {
     var chunks: [Bytes] = []
     var buffer = ByteBuffer(
       capacity: entries.reduce(16) { size, entry in
-        size + (Self.isShared(entry) ? 16 : entry.payload.count + 16)
+        size + (Self.isPayloadShared(entry) ? 16 : entry.payload.count + 16)
       })
     buffer.write(varint: UInt64(entries.count))
     for entry in entries {
       buffer.write(varint: entry.term.value)
       buffer.write(entry.kind.rawValue)
       buffer.write(varint: UInt64(entry.payload.count))
-      if Self.isShared(entry) {
+      if Self.isPayloadShared(entry) {
         chunks.append(buffer.take())
         chunks.append(entry.payload)
       } else {
@@ -35,7 +35,7 @@ public struct EncodedEntries: Sendable {
     self.chunks = chunks
   }
 
-  private static func isShared(_ entry: Entry) -> Bool {
+  private static func isPayloadShared(_ entry: Entry) -> Bool {
     entry.payload.count >= Limits.sharedBytesMin
   }
 

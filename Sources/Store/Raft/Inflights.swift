@@ -1,7 +1,7 @@
 import Base
 
 /// Tracks the unacknowledged append messages to one follower and their total payload size.
-struct Inflights {
+struct InflightAppends {
   private(set) var bytes = 0
   private var messages = Deque<(last: LogIndex, bytes: Int)>()
 

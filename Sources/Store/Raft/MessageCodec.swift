@@ -129,7 +129,7 @@ public enum MessageCodec {
     guard let kind = Kind(rawValue: rawKind) else { throw .unknownKind(rawKind) }
     let from = NodeID(try reader.readFixed64())
     let to = NodeID(try reader.readFixed64())
-    let term = Term(try reader.readNumber())
+    let term = Term(try reader.readBoundedVarint())
     let body = try decodeBody(kind, &reader)
     guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     return Message(from: from, to: to, term: term, body: body)
@@ -154,11 +154,11 @@ public enum MessageCodec {
     case .appendRejected:
       return .appendRejected(rejected: try reader.readIndex(), hint: try reader.readEntryID())
     case .heartbeat:
-      return .heartbeat(commit: try reader.readIndex(), read: try reader.readNumber())
-    case .heartbeatResponse: return .heartbeatResponse(read: try reader.readNumber())
+      return .heartbeat(commit: try reader.readIndex(), read: try reader.readBoundedVarint())
+    case .heartbeatResponse: return .heartbeatResponse(read: try reader.readBoundedVarint())
     case .snapshot:
       let last = try reader.readEntryID()
-      guard let configuration = ClusterConfiguration(decoding: try reader.readPrefixed()) else {
+      guard let configuration = ClusterConfiguration(decoding: try reader.readLengthPrefixedBytes()) else {
         throw .invalidConfiguration
       }
       return .snapshot(SnapshotMetadata(last: last, configuration: configuration))
@@ -174,7 +174,7 @@ public enum MessageCodec {
   private static func decodeEntries(
     after previous: LogIndex, _ reader: inout Reader
   ) throws(MessageCodecError) -> [Entry] {
-    let count = try reader.readNumber()
+    let count = try reader.readBoundedVarint()
     // Validate the count first, so that it cannot reserve more than the message could fill.
     guard count <= UInt64(reader.remaining) / entryBytesMin else { throw .outOfRange(count) }
     var entries: [Entry] = []
@@ -182,10 +182,10 @@ public enum MessageCodec {
     var index = previous
     for _ in 0..<count {
       index = index.next
-      let term = Term(try reader.readNumber())
+      let term = Term(try reader.readBoundedVarint())
       let rawKind = try reader.readByte()
       guard let kind = Entry.Kind(rawValue: rawKind) else { throw .unknownEntryKind(rawKind) }
-      let payload = try reader.readPrefixed()
+      let payload = try reader.readLengthPrefixedBytes()
       if kind == .configuration, ClusterConfiguration(decoding: payload) == nil {
         throw .invalidConfiguration
       }
@@ -214,21 +214,21 @@ public enum MessageCodec {
       }
     }
 
-    mutating func readNumber() throws(MessageCodecError) -> UInt64 {
+    mutating func readBoundedVarint() throws(MessageCodecError) -> UInt64 {
       let value: UInt64
       do { value = try reader.readVarint() } catch { throw .reader(error) }
       guard value < MessageCodec.numberMax else { throw .outOfRange(value) }
       return value
     }
 
-    mutating func readPrefixed() throws(MessageCodecError) -> Bytes {
+    mutating func readLengthPrefixedBytes() throws(MessageCodecError) -> Bytes {
       do { return try reader.readPrefixed() } catch { throw .reader(error) }
     }
 
-    mutating func readIndex() throws(MessageCodecError) -> LogIndex { LogIndex(try readNumber()) }
+    mutating func readIndex() throws(MessageCodecError) -> LogIndex { LogIndex(try readBoundedVarint()) }
 
     mutating func readEntryID() throws(MessageCodecError) -> EntryID {
-      EntryID(term: Term(try readNumber()), index: try readIndex())
+      EntryID(term: Term(try readBoundedVarint()), index: try readIndex())
     }
 
     mutating func readBoolean() throws(MessageCodecError) -> Bool {

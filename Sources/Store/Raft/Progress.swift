@@ -27,7 +27,7 @@ struct Progress {
   private(set) var next: LogIndex
   private(set) var phase = Phase.probe(isPaused: false)
   /// The unacknowledged appends. Empty unless the phase is `replicate`.
-  private(set) var inflights = Inflights()
+  private(set) var inflights = InflightAppends()
   /// The highest commit index sent to the peer.
   private(set) var sentCommit = LogIndex.zero
   /// Whether the peer has responded since the last quorum check.
@@ -88,7 +88,7 @@ struct Progress {
 
   /// Records that the peer rejected the append after index `rejected`, and that the logs may match
   /// at `hint`. Returns false if the rejection is stale.
-  mutating func rejected(at rejected: LogIndex, hint: LogIndex) -> Bool {
+  mutating func handleRejected(at rejected: LogIndex, hint: LogIndex) -> Bool {
     switch phase {
     case .replicate:
       guard rejected > match else { return false }

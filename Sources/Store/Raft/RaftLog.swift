@@ -141,10 +141,10 @@ struct RaftLog {
       newBase = LogIndex(newBase.value - 1)
     }
     guard newBase > base.index else { return }
-    drop(through: newBase)
+    dropEntries(through: newBase)
   }
 
-  private mutating func drop(through index: LogIndex) {
+  private mutating func dropEntries(through index: LogIndex) {
     let id = self[index].id
     let dropped = Int(index.value - base.index.value)
     head += dropped
@@ -163,7 +163,7 @@ struct RaftLog {
   mutating func install(_ snapshot: SnapshotMetadata) {
     if contains(snapshot.last) {
       durableIndex = max(durableIndex, snapshot.last.index)
-      if snapshot.last.index > base.index { drop(through: snapshot.last.index) }
+      if snapshot.last.index > base.index { dropEntries(through: snapshot.last.index) }
       return
     }
     storage = []
@@ -176,12 +176,12 @@ struct RaftLog {
     clampPendingPersists(to: base.index)
   }
 
-  mutating func persistStarted(_ sequence: PersistSequence) {
+  mutating func recordPersistStarted(_ sequence: PersistSequence) {
     pendingPersists.append((sequence, last.index))
   }
 
   /// Records that all persist requests up to `sequence` are durable.
-  mutating func persisted(_ sequence: PersistSequence) {
+  mutating func recordPersisted(_ sequence: PersistSequence) {
     while let first = pendingPersists.first, first.sequence <= sequence {
       durableIndex = max(durableIndex, first.last)
       _ = pendingPersists.popFirst()

@@ -16,7 +16,7 @@ extension RaftNode {
       return
     }
     let pendingReads = removePendingReads()
-    state = .preCandidate(Campaign(isTransfer: false))
+    state = .preCandidate(VoteTally(isTransfer: false))
     resetElectionTimer()
     reportRoleChange(into: &effects)
     fail(pendingReads, into: &effects)
@@ -33,7 +33,7 @@ extension RaftNode {
     isHardStateDirty = true
     let pendingReads = removePendingReads()
     flushHardState(into: &effects)
-    state = .candidate(Campaign(isTransfer: isTransfer, ownVotePersist: lastPersistRequested))
+    state = .candidate(VoteTally(isTransfer: isTransfer, ownVotePersist: lastPersistRequested))
     resetElectionTimer()
     reportRoleChange(into: &effects)
     fail(pendingReads, into: &effects)
@@ -59,7 +59,7 @@ extension RaftNode {
   ) {
     switch state {
     case .preCandidate(var campaign):
-      campaign.record(voter, isGranted: isGranted)
+      campaign.recordVote(voter, isGranted: isGranted)
       state = .preCandidate(campaign)
       switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
       case .won: startElection(isTransfer: false, into: &effects)
@@ -67,7 +67,7 @@ extension RaftNode {
       case .pending: break
       }
     case .candidate(var campaign):
-      campaign.record(voter, isGranted: isGranted)
+      campaign.recordVote(voter, isGranted: isGranted)
       state = .candidate(campaign)
       switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
       // Even with a majority of other votes, wait until this node's own vote is durable.
@@ -105,7 +105,7 @@ extension RaftNode {
 
   /// Grants at most one vote per term, to a candidate whose log is at least as up to date (Raft
   /// §5.4.1).
-  mutating func receiveVote(
+  mutating func receiveVoteRequest(
     from candidate: NodeID, last: EntryID, into effects: inout [RaftEffect]
   ) {
     let canVote = hardState.vote == candidate || (hardState.vote == nil && leader == nil)
@@ -122,7 +122,7 @@ extension RaftNode {
     sendAfterPersist(.voteResponse(granted: true), to: candidate, into: &effects)
   }
 
-  mutating func receivePreVote(
+  mutating func receivePreVoteRequest(
     from candidate: NodeID, term: Term, last: EntryID, into effects: inout [RaftEffect]
   ) {
     guard term > hardState.term, !isInLeaderLease, isCandidateUpToDate(withLast: last) else {

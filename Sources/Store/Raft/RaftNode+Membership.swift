@@ -24,7 +24,7 @@ extension RaftNode {
 
   /// Updates the tracked peers, because a configuration takes effect as soon as it is appended
   /// (Raft §6).
-  mutating func configurationAppended() {
+  mutating func handleConfigurationAppended() {
     let oldProgress = leadership.progress
     leadership.progress = log.configuration.members.filter { $0 != id }.map { peer in
       oldProgress.first { $0.id == peer }
@@ -37,7 +37,7 @@ extension RaftNode {
 
   /// Once the latest configuration is committed, leaves joint consensus, or steps down if this node
   /// is no longer a voter (Raft §6).
-  mutating func configurationCommitted(into effects: inout [RaftEffect]) {
+  mutating func handleConfigurationCommitted(into effects: inout [RaftEffect]) {
     guard role == .leader, log.configurationIndex <= commitIndex else { return }
     let current = log.configuration
     if current.isJoint {

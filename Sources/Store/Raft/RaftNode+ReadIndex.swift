@@ -2,7 +2,7 @@ import Base
 
 extension RaftNode {
   /// Starts a linearizable read: the leader adds it to a round, and a follower forwards it.
-  mutating func read(_ context: ReadContext, into effects: inout [RaftEffect]) {
+  mutating func startLinearizableRead(_ context: ReadContext, into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.readWithoutQuorum) && hasCommittedInTerm
       || settings.plantedBug.is(.readAtFollower) && role == .follower && leader != nil
     {
@@ -69,7 +69,7 @@ extension RaftNode {
     let leaderState = leadership
     let confirmedRound = Quorum.committedIndex(of: log.configuration) { voter in
       if voter == id { return LogIndex(leaderState.readRounds.newest) }
-      return leaderState.position(of: voter).map { LogIndex(leaderState.progress[$0].readRound) }
+      return leaderState.progressIndex(of: voter).map { LogIndex(leaderState.progress[$0].readRound) }
         ?? .zero
     }
     var didConfirm = false
@@ -101,7 +101,7 @@ extension RaftNode {
   }
 
   /// Returns the pending reads in order of arrival, so that a role or leader change can fail them.
-  mutating func removePendingReads() -> [ReadRounds.Origin] {
+  mutating func removePendingReads() -> [ReadIndexRounds.Origin] {
     switch state {
     case .follower(let followerState): followerState.reads.map { .local($0.context) }
     case .preCandidate, .candidate: []
@@ -110,7 +110,7 @@ extension RaftNode {
     }
   }
 
-  mutating func fail(_ reads: [ReadRounds.Origin], into effects: inout [RaftEffect]) {
+  mutating func fail(_ reads: [ReadIndexRounds.Origin], into effects: inout [RaftEffect]) {
     for read in reads {
       switch read {
       case .local(let context):

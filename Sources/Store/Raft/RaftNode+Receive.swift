@@ -13,11 +13,11 @@ extension RaftNode {
     }
     switch message.body {
     case .preVote(let last):
-      receivePreVote(from: message.from, term: message.term, last: last, into: &effects)
+      receivePreVoteRequest(from: message.from, term: message.term, last: last, into: &effects)
     case .preVoteResponse(let isGranted):
       receivePreVoteResponse(from: message.from, isGranted: isGranted, into: &effects)
     case .vote(let last, _):
-      receiveVote(from: message.from, last: last, into: &effects)
+      receiveVoteRequest(from: message.from, last: last, into: &effects)
     case .voteResponse(let isGranted):
       receiveVoteResponse(from: message.from, isGranted: isGranted, into: &effects)
     case .append, .commit, .heartbeat, .snapshot:
@@ -100,7 +100,7 @@ extension RaftNode {
   private mutating func receiveFromFollower(
     _ message: Message, into effects: inout [RaftEffect]
   ) {
-    guard role == .leader, let position = leadership.position(of: message.from) else { return }
+    guard role == .leader, let position = leadership.progressIndex(of: message.from) else { return }
     leadership.progress[position].isActive = true
     switch message.body {
     case .appendAccepted(let match):

@@ -9,7 +9,7 @@ extension RaftNode {
     let id = EntryID(term: hardState.term, index: log.last.index.next)
     let entries = [Entry(id: id, kind: kind, payload: payload)]
     log.append(entries)
-    if kind == .configuration { configurationAppended() }
+    if kind == .configuration { handleConfigurationAppended() }
     leadership.uncommittedBytes += payload.count
     // Send to the followers first, so that they write in parallel with the leader's disk (thesis
     // §10.2.1).
@@ -44,7 +44,7 @@ extension RaftNode {
     let leaderState = leadership
     let outcome = Quorum.outcome(of: log.configuration) { voter in
       if voter == id { return true }
-      return leaderState.position(of: voter).map { leaderState.progress[$0].isActive } ?? false
+      return leaderState.progressIndex(of: voter).map { leaderState.progress[$0].isActive } ?? false
     }
     for peerIndex in leaderState.progress.indices {
       leadership.progress[peerIndex].isActive = false
@@ -136,7 +136,7 @@ extension RaftNode {
     let didAdvance = leadership.progress[peerIndex].handleAccepted(
       through: match, base: log.base.index)
     if didAdvance { advanceCommit(into: &effects) }
-    guard role == .leader, let peerIndex = leadership.position(of: peer) else { return }
+    guard role == .leader, let peerIndex = leadership.progressIndex(of: peer) else { return }
     replicate(to: peerIndex, into: &effects)
     sendCommit(to: peerIndex, into: &effects)
     sendTimeoutNowIfCaughtUp(to: peerIndex, into: &effects)
@@ -146,7 +146,7 @@ extension RaftNode {
     at peerIndex: Int, rejected: LogIndex, hint: EntryID, into effects: inout [RaftEffect]
   ) {
     let possibleMatch = log.conflictHint(index: hint.index, term: hint.term)
-    guard leadership.progress[peerIndex].rejected(at: rejected, hint: possibleMatch.index) else {
+    guard leadership.progress[peerIndex].handleRejected(at: rejected, hint: possibleMatch.index) else {
       return
     }
     replicate(to: peerIndex, into: &effects)
@@ -159,7 +159,7 @@ extension RaftNode {
     let index = Quorum.committedIndex(of: log.configuration) { voter in
       if settings.plantedBug.is(.committedAlone) { return log.durableIndex }
       if voter == id { return log.durableIndex }
-      return leaderState.position(of: voter).map { leaderState.progress[$0].match } ?? .zero
+      return leaderState.progressIndex(of: voter).map { leaderState.progress[$0].match } ?? .zero
     }
     guard index > commitIndex, log.term(at: index) == hardState.term else { return }
     var bytes = 0
@@ -172,7 +172,7 @@ extension RaftNode {
     commit(through: index, into: &effects)
     for peerIndex in leadership.progress.indices { sendCommit(to: peerIndex, into: &effects) }
     startReadRound(into: &effects)
-    configurationCommitted(into: &effects)
+    handleConfigurationCommitted(into: &effects)
   }
 
   /// Sends a new commit index immediately, so that the follower can apply before the next
@@ -188,9 +188,9 @@ extension RaftNode {
 
   mutating func transferLeadership(to target: NodeID, into effects: inout [RaftEffect]) {
     guard role == .leader, target != id, log.configuration.isVoter(target),
-      let peerIndex = leadership.position(of: target)
+      let peerIndex = leadership.progressIndex(of: target)
     else { return }
-    leadership.transfer = LeaderState.Transfer(target: target)
+    leadership.transfer = LeaderState.LeadershipTransfer(target: target)
     leadership.progress[peerIndex].resumeProbe()
     replicate(to: peerIndex, into: &effects)
     sendTimeoutNowIfCaughtUp(to: peerIndex, into: &effects)

@@ -27,7 +27,7 @@ extension RaftNode {
   }
 
   mutating func handleSnapshotFailed(to peer: NodeID) {
-    guard role == .leader, let peerIndex = leadership.position(of: peer),
+    guard role == .leader, let peerIndex = leadership.progressIndex(of: peer),
       case .snapshot = leadership.progress[peerIndex].phase
     else { return }
     leadership.progress[peerIndex].becomeProbe(isPaused: true)

@@ -3,8 +3,8 @@ import Base
 /// The role of a Raft node, with the state that exists only in that role.
 enum RoleState {
   case follower(FollowerState)
-  case preCandidate(Campaign)
-  case candidate(Campaign)
+  case preCandidate(VoteTally)
+  case candidate(VoteTally)
   case leader(LeaderState)
   /// A placeholder while the associated value is moved out to be modified in place.
   case inMutation
@@ -38,7 +38,7 @@ struct FollowerState {
 }
 
 /// The votes of one election or pre-vote.
-struct Campaign {
+struct VoteTally {
   /// The responses received, at most one per voter.
   var votes: [(voter: NodeID, isGranted: Bool)] = []
   /// Whether a leader requested this election to transfer leadership.
@@ -51,7 +51,7 @@ struct Campaign {
     self.ownVotePersist = ownVotePersist
   }
 
-  mutating func record(_ voter: NodeID, isGranted: Bool) {
+  mutating func recordVote(_ voter: NodeID, isGranted: Bool) {
     if votes.contains(where: { $0.voter == voter }) { return }
     votes.append((voter, isGranted))
   }
@@ -63,7 +63,7 @@ struct Campaign {
 
 /// The state of a leader during one term.
 struct LeaderState {
-  struct Transfer {
+  struct LeadershipTransfer {
     let target: NodeID
     var elapsed = 0
   }
@@ -74,12 +74,12 @@ struct LeaderState {
   /// committed.
   let termStartIndex: LogIndex
   var heartbeatElapsed = 0
-  var readRounds = ReadRounds()
-  var transfer: Transfer?
+  var readRounds = ReadIndexRounds()
+  var transfer: LeadershipTransfer?
   /// The payload size of the entries after the commit index.
   var uncommittedBytes = 0
 
-  func position(of peer: NodeID) -> Int? {
+  func progressIndex(of peer: NodeID) -> Int? {
     progress.firstIndex { $0.id == peer }
   }
 }
@@ -122,7 +122,7 @@ extension RaftNode {
 
   mutating func resetElectionTimer() {
     electionElapsed = 0
-    electionTimeout = settings.electionTicks + random.below(settings.electionTicks)
+    electionTimeout = settings.electionTicks + random.randomBelow(settings.electionTicks)
   }
 
   /// Emits `.roleChanged` if the role, term or leader has changed since the last report.

@@ -118,7 +118,7 @@ public struct RaftNode: Sendable {
     case .tick: tick(into: &effects)
     case .received(let message): receive(message, into: &effects)
     case .campaign: if role != .leader { startPreVote(into: &effects) }
-    case .read(let context): read(context, into: &effects)
+    case .read(let context): startLinearizableRead(context, into: &effects)
     case .persisted(let sequence): handlePersisted(sequence, into: &effects)
     case .compacted(let index): compactLog(through: index)
     case .snapshotInstalled(let metadata): handleSnapshotInstalled(metadata, into: &effects)
@@ -161,7 +161,7 @@ public struct RaftNode: Sendable {
   ) {
     precondition(sequence <= lastPersistRequested, "acknowledgement of a store that never was")
     lastPersistCompleted = max(lastPersistCompleted, sequence)
-    log.persisted(sequence)
+    log.recordPersisted(sequence)
     switch role {
     case .follower, .preCandidate: break
     case .candidate: countOwnVoteIfPersisted(into: &effects)
@@ -178,7 +178,7 @@ public struct RaftNode: Sendable {
     case .preCandidate, .candidate:
       break
     case .leader:
-      guard let position = leadership.position(of: peer) else { return }
+      guard let position = leadership.progressIndex(of: peer) else { return }
       leadership.progress[position].becomeProbe()
     case .inMutation:
       preconditionFailure("stepped while it changes")
@@ -221,7 +221,7 @@ public struct RaftNode: Sendable {
           sequence: lastPersistRequested, hardState: isHardStateDirty ? hardState : nil,
           entries: entries)))
     isHardStateDirty = false
-    if !entries.isEmpty { log.persistStarted(lastPersistRequested) }
+    if !entries.isEmpty { log.recordPersistStarted(lastPersistRequested) }
   }
 
   /// Advances the commit index to `index`, which must be in the log.

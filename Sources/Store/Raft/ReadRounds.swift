@@ -5,7 +5,7 @@ import Base
 /// Each read joins a round that starts after it arrived. A round is confirmed when a quorum has
 /// responded to a heartbeat with its number or a later one. Clocks are not used, because a paused
 /// leader cannot tell from its clock whether it is still the leader.
-struct ReadRounds {
+struct ReadIndexRounds {
   enum Origin: Hashable {
     case local(ReadContext)
     case remote(NodeID, ReadContext)
@@ -29,7 +29,7 @@ struct ReadRounds {
 
   /// Queues a read. Returns false if too many reads are waiting.
   mutating func add(_ read: Origin) -> Bool {
-    guard waiting.count < ReadRounds.waitingMax else { return false }
+    guard waiting.count < ReadIndexRounds.waitingMax else { return false }
     waiting.append(read)
     return true
   }
@@ -37,7 +37,7 @@ struct ReadRounds {
   /// Starts a round for all waiting reads. Returns false if there are none, or too many rounds are
   /// unconfirmed.
   mutating func startRound(at commit: LogIndex) -> Bool {
-    guard !waiting.isEmpty, unconfirmed.count < ReadRounds.roundsMax else { return false }
+    guard !waiting.isEmpty, unconfirmed.count < ReadIndexRounds.roundsMax else { return false }
     newest += 1
     unconfirmed.append(Round(number: newest, index: commit, reads: waiting))
     waiting = []

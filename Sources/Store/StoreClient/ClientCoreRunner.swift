@@ -9,11 +9,11 @@ final class ClientCoreRunner {
   private let host: CoreHost<ClientCore>
   private let loop: EventLoop
   private let connections: ConnectionTable
-  private var streams: [ClientCore.Stream: any MemberStream] = [:]
+  private var streams: [ClientCore.StreamID: any MemberStream] = [:]
   /// The connection that is reused between calls.
   private var currentConnection: (endpoint: Int, connection: any MemberConnection)?
   /// The log of store outages. Nil if each failure is reported to the caller instead.
-  var outages: OutageLog?
+  var outages: ConnectionOutageLogger?
 
   /// `onReport` runs on the loop's thread.
   init(
@@ -70,7 +70,7 @@ final class ClientCoreRunner {
           self?.streams[stream] = nil
           switch result {
           case .success: self?.outages?.recordResponse()
-          case .failure(let failure): self?.handleFailure(connection, failure)
+          case .failure(let failure): self?.handleConnectionFailure(connection, failure)
           }
           self?.host.enqueue(.responded(stream, result))
         }
@@ -80,9 +80,9 @@ final class ClientCoreRunner {
     case .open(let stream, let endpoint, let method, let firstMessage):
       do throws(CallFailure) {
         let connection = try connection(to: endpoint)
-        streams[stream] = connection.open(method, firstMessage, token: host.core.token) {
+        streams[stream] = connection.openStream(method, firstMessage, token: host.core.token) {
           [weak self, weak connection] event in
-          if case .ended(let failure?) = event { self?.handleFailure(connection, failure) }
+          if case .ended(let failure?) = event { self?.handleConnectionFailure(connection, failure) }
           self?.handle(event, on: stream)
         }
       } catch {
@@ -90,12 +90,12 @@ final class ClientCoreRunner {
       }
     case .send(let stream, let message): streams[stream]?.send(message)
     case .cancel(let stream): streams.removeValue(forKey: stream)?.cancel()
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .report: break
     }
   }
 
-  private func handle(_ event: StreamEvent, on stream: ClientCore.Stream) {
+  private func handle(_ event: StreamEvent, on stream: ClientCore.StreamID) {
     switch event {
     case .message(let message):
       outages?.recordResponse()
@@ -107,7 +107,7 @@ final class ClientCoreRunner {
   }
 
   /// Stops using a failed connection for new calls. Calls in progress may still complete on it.
-  private func handleFailure(_ connection: (any MemberConnection)?, _ failure: CallFailure) {
+  private func handleConnectionFailure(_ connection: (any MemberConnection)?, _ failure: CallFailure) {
     outages?.recordFailure(failure, at: loop.now)
     guard failure.requiresFailover, let connection else { return }
     if currentConnection?.connection === connection { currentConnection = nil }
@@ -128,9 +128,9 @@ final class ClientCoreRunner {
 final class ConnectionTable {
   private let endpoints: [StoreEndpoint]
   private let connector: any MemberConnector
-  private var connections: [Int: Weak] = [:]
+  private var connections: [Int: WeakConnection] = [:]
 
-  private struct Weak {
+  private struct WeakConnection {
     weak var connection: (any MemberConnection)?
   }
 
@@ -142,7 +142,7 @@ final class ConnectionTable {
   func connection(to endpoint: Int) throws(CallFailure) -> any MemberConnection {
     if let connection = connections[endpoint]?.connection { return connection }
     let connection = try connector.connect(to: endpoints[endpoint])
-    connections[endpoint] = Weak(connection: connection)
+    connections[endpoint] = WeakConnection(connection: connection)
     return connection
   }
 

@@ -8,9 +8,9 @@ import StoreClientCore
 /// only on the event loop's thread.
 final class ClientTaskDispatcher {
   private var runner: ClientCoreRunner?
-  private var calls: [StoreCallID: Inbox<Bytes>] = [:]
-  private var renewals: [StoreCallID: Inbox<LeaseKeepAliveResponse>] = [:]
-  private var watches: [StoreWatchID: Inbox<WatchBatch>] = [:]
+  private var calls: [StoreCallID: ResultQueue<Bytes>] = [:]
+  private var renewals: [StoreCallID: ResultQueue<LeaseKeepAliveResponse>] = [:]
+  private var watches: [StoreWatchID: ResultQueue<WatchBatch>] = [:]
   /// The watches for which progress was requested before they started.
   private var pendingProgressRequests: Set<StoreWatchID> = []
 
@@ -35,8 +35,8 @@ final class ClientTaskDispatcher {
 
   // MARK: - Producers
 
-  func producer(of id: StoreCallID, _ request: UnaryRequest) -> Inbox<Bytes>.Producer {
-    Inbox.Producer(
+  func makeInboxProducer(of id: StoreCallID, _ request: UnaryRequest) -> ResultQueue<Bytes>.Producer {
+    ResultQueue.Producer(
       start: { [self] inbox in
         calls[id] = inbox
         runner?.handle(.call(id, request))
@@ -47,10 +47,10 @@ final class ClientTaskDispatcher {
       })
   }
 
-  func producer(
+  func makeInboxProducer(
     of id: StoreCallID, renewing lease: Int64
-  ) -> Inbox<LeaseKeepAliveResponse>.Producer {
-    Inbox.Producer(
+  ) -> ResultQueue<LeaseKeepAliveResponse>.Producer {
+    ResultQueue.Producer(
       start: { [self] inbox in
         renewals[id] = inbox
         runner?.handle(.keepAlive(id, lease: lease))
@@ -61,8 +61,8 @@ final class ClientTaskDispatcher {
       })
   }
 
-  func producer(of id: StoreWatchID, _ request: WatchCreateRequest) -> Inbox<WatchBatch>.Producer {
-    Inbox.Producer(
+  func makeInboxProducer(of id: StoreWatchID, _ request: WatchCreateRequest) -> ResultQueue<WatchBatch>.Producer {
+    ResultQueue.Producer(
       start: { [self] inbox in
         watches[id] = inbox
         runner?.handle(.watch(id, request))
@@ -93,7 +93,7 @@ final class ClientTaskDispatcher {
   }
 
   private func deliverRenewal(
-    _ id: StoreCallID, _ inbox: Inbox<LeaseKeepAliveResponse>, _ result: Result<Bytes, StoreError>
+    _ id: StoreCallID, _ inbox: ResultQueue<LeaseKeepAliveResponse>, _ result: Result<Bytes, StoreError>
   ) {
     do throws(StoreError) {
       let response = try result.get()

@@ -6,12 +6,12 @@ import EventLoop
 ///
 /// `Producer` starts and cancels the underlying call or watch. Both run on the event loop. It is
 /// cancelled at most once, and only after it has started.
-final class Inbox<Element: Sendable>: Sendable {
+final class ResultQueue<Element: Sendable>: Sendable {
   private let loop: EventLoop
   private let state: LoopBound<State>
 
   struct Producer {
-    var start: (Inbox) -> Void
+    var start: (ResultQueue) -> Void
     var cancel: () -> Void
     /// Called with true when elements arrive faster than they are read, and later with false.
     var setPaused: (Bool) -> Void = { _ in }
@@ -39,7 +39,7 @@ final class Inbox<Element: Sendable>: Sendable {
   func next() async throws(StoreError) -> Element {
     let result: Result<Element, StoreError> = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
-        loop.submit { [self] in read { continuation.resume(returning: $0) } }
+        loop.submit { [self] in readNext { continuation.resume(returning: $0) } }
       }
     } onCancel: {
       cancel()
@@ -52,15 +52,15 @@ final class Inbox<Element: Sendable>: Sendable {
     loop.submit { [self] in
       guard state.value.terminalError == nil else { return }
       if state.value.hasStarted { state.value.producer.cancel() }
-      finish(.cancelled)
+      finishWithError(.cancelled)
     }
   }
 
   // MARK: - Event loop
 
-  private func read(_ reader: @escaping (Result<Element, StoreError>) -> Void) {
+  private func readNext(_ reader: @escaping (Result<Element, StoreError>) -> Void) {
     if let element = state.value.elements.popFirst() {
-      if state.value.isPaused, state.value.elements.count <= Bounds.elements / 4 {
+      if state.value.isPaused, state.value.elements.count <= BufferLimits.elements / 4 {
         setPaused(false)
       }
       return reader(.success(element))
@@ -76,7 +76,7 @@ final class Inbox<Element: Sendable>: Sendable {
   func deliver(_ result: Result<Element, StoreError>) {
     switch result {
     case .success(let element): add(element)
-    case .failure(let error): finish(error)
+    case .failure(let error): finishWithError(error)
     }
   }
 
@@ -84,10 +84,10 @@ final class Inbox<Element: Sendable>: Sendable {
     if let reader = state.value.reader.take() { return reader(.success(element)) }
     state.value.elements.append(element)
     // Pause repeatedly, because a watch that resumed on another connection is not paused there yet.
-    if state.value.elements.count.isMultiple(of: Bounds.elements) { setPaused(true) }
+    if state.value.elements.count.isMultiple(of: BufferLimits.elements) { setPaused(true) }
   }
 
-  private func finish(_ error: StoreError) {
+  private func finishWithError(_ error: StoreError) {
     if state.value.terminalError == nil { state.value.terminalError = error }
     state.value.reader.take()?(.failure(error))
   }
@@ -98,7 +98,7 @@ final class Inbox<Element: Sendable>: Sendable {
   }
 }
 
-private enum Bounds {
+private enum BufferLimits {
   /// The number of unread elements at which the producer is paused.
   static let elements = 256
 }

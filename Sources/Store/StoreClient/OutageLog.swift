@@ -4,7 +4,7 @@ import EventLoop
 import StoreClientCore
 
 /// Logs why no member can be reached, because components retry forever and report no error.
-struct OutageLog {
+struct ConnectionOutageLogger {
   let logger: Logger
   /// The time of the next log line, or nil while the store responds.
   private var due: Instant?
@@ -24,7 +24,7 @@ struct OutageLog {
   mutating func recordFailure(_ failure: CallFailure, at now: Instant) {
     switch failure {
     case .notSent, .lost:
-      cause = failure.cause(after: cause)
+      cause = failure.connectionFailureToReport(after: cause)
       let due = due ?? now + Self.gracePeriod
       self.due = now < due ? due : now + Self.interval
       guard now >= due, let cause = cause.take() else { return }

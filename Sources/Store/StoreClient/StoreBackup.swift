@@ -40,16 +40,16 @@ final class BackupStream {
     self.token = token
   }
 
-  var producer: Inbox<Bytes?>.Producer {
-    Inbox.Producer(
+  var producer: ResultQueue<Bytes?>.Producer {
+    ResultQueue.Producer(
       start: { [self] inbox in start(inbox) }, cancel: { [self] in stream?.cancel() },
       setPaused: { [self] isPaused in if isPaused { stream?.pause() } else { stream?.resume() } })
   }
 
-  private func start(_ inbox: Inbox<Bytes?>) {
+  private func start(_ inbox: ResultQueue<Bytes?>) {
     do throws(CallFailure) {
       let connection = try connections.connection(to: 0)
-      stream = connection.open(.snapshot, SnapshotRequest().encoded, token: token) {
+      stream = connection.openStream(.snapshot, SnapshotRequest().encoded, token: token) {
         inbox.deliver(Self.chunk(in: $0))
       }
     } catch {

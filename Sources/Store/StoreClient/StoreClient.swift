@@ -29,14 +29,14 @@ public final class StoreClient: Sendable {
   ) throws(StoreError) {
     let parsed: [StoreEndpoint]
     do {
-      parsed = try StoreEndpoint.list(endpoints)
+      parsed = try StoreEndpoint.parseList(endpoints)
     } catch {
       throw .endpoint(error)
     }
     self.init(
       endpoints: parsed, credentials: credentials, options: options,
       connector: TransportConnector(credentials: credentials, options: options, loop: loop),
-      initialEndpoint: Self.initialEndpoint(of: parsed), loop: loop)
+      initialEndpoint: Self.initialEndpointIndex(of: parsed), loop: loop)
   }
 
   /// Creates a client of the single member that `connector` reaches.
@@ -45,7 +45,7 @@ public final class StoreClient: Sendable {
   {
     do {
       self.init(
-        endpoints: try StoreEndpoint.list(["localhost:2379"]), credentials: StoreCredentials(),
+        endpoints: try StoreEndpoint.parseList(["localhost:2379"]), credentials: StoreCredentials(),
         options: StoreClientOptions(), connector: connector, initialEndpoint: 0, loop: loop)
     } catch {
       throw .endpoint(error)
@@ -54,7 +54,7 @@ public final class StoreClient: Sendable {
 
   /// Picks a random endpoint to spread clients over the members. Local endpoints are preferred,
   /// because only a remote host can fail silently.
-  private static func initialEndpoint(of endpoints: [StoreEndpoint]) -> Int {
+  private static func initialEndpointIndex(of endpoints: [StoreEndpoint]) -> Int {
     let local = endpoints.indices.filter { SocketHost(endpoints[$0].host)?.isLoopback == true }
     return local.randomElement() ?? Int.random(in: endpoints.indices)
   }
@@ -105,7 +105,7 @@ public final class StoreClient: Sendable {
       throw .status(EtcdStatus(code: 8, text: text))
     }
     let id = StoreCallID(nextID())
-    let inbox = Inbox<Bytes>(on: loop) { [dispatcher] in dispatcher.value.producer(of: id, request)
+    let inbox = ResultQueue<Bytes>(on: loop) { [dispatcher] in dispatcher.value.makeInboxProducer(of: id, request)
     }
     return try await inbox.next()
   }
@@ -214,8 +214,8 @@ public final class StoreClient: Sendable {
   /// iteration stops. Each element is one renewal. The sequence may throw `leaseExpired`.
   public func keepAlive(id: Int64) -> LeaseKeepAlive {
     let call = StoreCallID(nextID())
-    let inbox = Inbox<LeaseKeepAliveResponse>(on: loop) { [dispatcher] in
-      dispatcher.value.producer(of: call, renewing: id)
+    let inbox = ResultQueue<LeaseKeepAliveResponse>(on: loop) { [dispatcher] in
+      dispatcher.value.makeInboxProducer(of: call, renewing: id)
     }
     return LeaseKeepAlive(subscription: Subscription(inbox))
   }
@@ -226,8 +226,8 @@ public final class StoreClient: Sendable {
   /// across reconnections. The watch starts when the first element is requested.
   public func watch(_ request: WatchCreateRequest) -> StoreWatch {
     let id = StoreWatchID(nextID())
-    let inbox = Inbox<WatchBatch>(on: loop) { [dispatcher] in
-      dispatcher.value.producer(of: id, request)
+    let inbox = ResultQueue<WatchBatch>(on: loop) { [dispatcher] in
+      dispatcher.value.makeInboxProducer(of: id, request)
     }
     return StoreWatch(subscription: Subscription(inbox)) { [loop, dispatcher] in
       loop.submit { dispatcher.value.requestProgress(id) }
@@ -236,14 +236,14 @@ public final class StoreClient: Sendable {
 
   // MARK: - Users and roles
 
-  public func auth<Request: AuthRequest>(
+  public func sendAuthRequest<Request: AuthRequest>(
     _ request: Request
   ) async throws(StoreError) -> Request.Response {
     try await call(.auth(Request.method, request))
   }
 
   /// Returns a token for a stream that the core does not manage, or nil if none is needed.
-  private func newToken() async throws(StoreError) -> String? {
+  private func fetchAuthToken() async throws(StoreError) -> String? {
     guard let login = configuration.login else { return configuration.token }
     do throws(StoreError) {
       let response: AuthenticateResponse = try await call(.authenticate(login))
@@ -293,8 +293,8 @@ public final class StoreClient: Sendable {
   /// requested.
   public func backup() -> StoreBackup {
     StoreBackup { [self] () async throws(StoreError) in
-      let token = try await newToken()
-      let inbox = Inbox<Bytes?>(on: loop) { [connections] in
+      let token = try await fetchAuthToken()
+      let inbox = ResultQueue<Bytes?>(on: loop) { [connections] in
         BackupStream(connections: connections.value, token: token).producer
       }
       return Subscription(inbox)

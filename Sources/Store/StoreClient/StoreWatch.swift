@@ -38,9 +38,9 @@ public struct LeaseKeepAlive: AsyncSequence, Sendable {
 
 /// Owns an inbox, and cancels its producer when the last reader is released.
 final class Subscription<Element: Sendable>: Sendable {
-  let inbox: Inbox<Element>
+  let inbox: ResultQueue<Element>
 
-  init(_ inbox: Inbox<Element>) { self.inbox = inbox }
+  init(_ inbox: ResultQueue<Element>) { self.inbox = inbox }
 
   deinit { inbox.cancel() }
 

@@ -27,7 +27,7 @@ extension CallFailure {
 
   /// Returns the connection error to report, given that of the earlier attempts. The last attempt
   /// may have too little time to connect, which must not hide an error such as a bad certificate.
-  public func cause(after earlier: ConnectionFailure?) -> ConnectionFailure? {
+  public func connectionFailureToReport(after earlier: ConnectionFailure?) -> ConnectionFailure? {
     switch self {
     case .notSent(let failure), .lost(let failure):
       self == .notConnected(to: failure.endpoint) ? earlier ?? failure : failure

@@ -15,11 +15,11 @@ struct ClientAuthState: Sendable {
   /// The number of tokens received. A rejection of an older token does not invalidate a newer one.
   var generation = 0
   /// The last attempt of each call and watch that waits for a token.
-  var waiting: [ClientCore.Stream] = []
+  var waiting: [ClientCore.StreamID] = []
 }
 
 /// The token that a call or watch last used, and how many of its tokens were rejected in a row.
-struct TokenUse: Sendable {
+struct AuthTokenUsage: Sendable {
   var generation = 0
   var rejections = 0
 }
@@ -35,7 +35,7 @@ extension ClientCore {
   public var token: String? { authentication.token }
 
   /// Delays the attempt after `stream` until there is a token. Returns false if none is needed.
-  mutating func waitsForToken(after stream: Stream) -> Bool {
+  mutating func deferUntilTokenAvailable(after stream: StreamID) -> Bool {
     guard authentication.needsToken, let login = configuration.login else { return false }
     authentication.waiting.append(stream)
     if calls[Self.authenticationID] == nil {
@@ -46,7 +46,7 @@ extension ClientCore {
 
   /// Decides whether a request that failed with `status` is sent again with a new token. The
   /// member has not applied such a request, so writes are safe to repeat too.
-  mutating func retriesWithNewToken(after status: EtcdStatus, _ use: inout TokenUse) -> Bool {
+  mutating func shouldRetryWithNewToken(after status: EtcdStatus, _ use: inout AuthTokenUsage) -> Bool {
     guard configuration.login != nil, use.rejections < Self.rejectionsMax,
       [.invalidAuthToken, .authRevisionOld, .userNameEmpty].contains(status)
     else { return false }
@@ -61,11 +61,11 @@ extension ClientCore {
     switch result {
     case .success(let response):
       do throws(ProtobufError) {
-        accept(token: try AuthenticateResponse(decoding: response).token)
+        storeAuthentication(token: try AuthenticateResponse(decoding: response).token)
       } catch {
         return fail(waiting, with: .malformedResponse(error))
       }
-    case .failure(.status(.authNotEnabled)): accept(token: nil)
+    case .failure(.status(.authNotEnabled)): storeAuthentication(token: nil)
     case .failure(.timedOut(let cause)):
       // Each call has its own deadline, and a watch has none, so they try again.
       for stream in waiting {
@@ -76,13 +76,13 @@ extension ClientCore {
     for stream in waiting { scheduleRetry(stream, .zero) }
   }
 
-  private mutating func accept(token: String?) {
+  private mutating func storeAuthentication(token: String?) {
     authentication.token = token
     authentication.needsToken = false
     authentication.generation += 1
   }
 
-  private mutating func fail(_ waiting: [Stream], with error: StoreError) {
+  private mutating func fail(_ waiting: [StreamID], with error: StoreError) {
     for stream in waiting {
       switch stream.owner {
       case .call(let id):

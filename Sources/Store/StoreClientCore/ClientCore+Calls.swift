@@ -11,14 +11,14 @@ struct OpenCall: Sendable {
   var deadline: Instant
   /// Whether the lease was ever renewed. If so, the deadline is its expiry.
   var hasRenewed = false
-  var delay: RetryDelay
+  var delay: RetryBackoff
   var attempt: UInt32 = 0
   /// The endpoint counter and the time when the current attempt was sent.
   var endpointCounter = 0
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
-  var token = TokenUse()
+  var token = AuthTokenUsage()
 }
 
 extension ClientCore {
@@ -29,7 +29,7 @@ extension ClientCore {
     if rejectIfClosed(.responded(id, request.method, .failure(.cancelled))) { return }
     var call = OpenCall(
       request: request, lease: lease, deadline: now + configuration.requestTimeout,
-      delay: RetryDelay(endpoints: configuration.endpointCount))
+      delay: RetryBackoff(endpoints: configuration.endpointCount))
     sendAttempt(id, &call, remaining: configuration.requestTimeout)
     let earlier = calls.updateValue(call, forKey: id)
     precondition(earlier == nil, "a call's number is used once")
@@ -37,8 +37,8 @@ extension ClientCore {
 
   private mutating func sendAttempt(_ id: StoreCallID, _ call: inout OpenCall, remaining: Duration)
   {
-    let previous = Stream(owner: .call(id), attempt: call.attempt)
-    if call.request.method != .authenticate, waitsForToken(after: previous) {
+    let previous = StreamID(owner: .call(id), attempt: call.attempt)
+    if call.request.method != .authenticate, deferUntilTokenAvailable(after: previous) {
       // The call times out even if Authenticate is still running then.
       return scheduleRetry(previous, remaining)
     }
@@ -47,13 +47,13 @@ extension ClientCore {
     (call.endpointCounter, call.sentAt) = (endpointCounter, now)
     emit(
       .call(
-        Stream(owner: .call(id), attempt: call.attempt), endpoint: endpoint, call.request.method,
-        call.request.body, timeout: timeout(call.request.rule, remaining)))
+        StreamID(owner: .call(id), attempt: call.attempt), endpoint: endpoint, call.request.method,
+        call.request.body, timeout: attemptTimeout(call.request.rule, remaining)))
   }
 
   /// Returns the timeout of one attempt. A retryable request leaves time to try a second member if
   /// the first hangs.
-  private func timeout(_ rule: RetryRule, _ remaining: Duration) -> Duration {
+  private func attemptTimeout(_ rule: RetryRule, _ remaining: Duration) -> Duration {
     switch rule {
     case .onlyIfNotSent: remaining
     case .repeatable:
@@ -63,7 +63,7 @@ extension ClientCore {
   }
 
   /// Retries a call after the delay that follows the attempt `stream`, or fails it at its deadline.
-  mutating func retry(_ id: StoreCallID, after stream: Stream) {
+  mutating func retry(_ id: StoreCallID, after stream: StreamID) {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
     let remaining = call.deadline - now
     guard remaining > .zero else {
@@ -77,10 +77,10 @@ extension ClientCore {
 
   mutating func cancel(_ id: StoreCallID) {
     guard let call = calls.removeValue(forKey: id) else { return }
-    emit(.cancel(Stream(owner: .call(id), attempt: call.attempt)))
+    emit(.cancel(StreamID(owner: .call(id), attempt: call.attempt)))
   }
 
-  mutating func handleResponse(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
+  mutating func handleResponse(_ stream: StreamID, _ result: Result<Bytes, CallFailure>) {
     guard case .call(let id) = stream.owner, let call = calls[id], call.attempt == stream.attempt
     else { return }
     if call.request.rule == .stream { adaptRenewalTimeout(to: result, after: now - call.sentAt) }
@@ -106,16 +106,16 @@ extension ClientCore {
     emit(.report(.responded(id, call.request.method, result)))
   }
 
-  private mutating func handleFailure(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
+  private mutating func handleFailure(_ stream: StreamID, _ id: StoreCallID, _ failure: CallFailure) {
     guard var call = calls[id] else { return }
     if failure == .deadline {
       timedOutEndpoint = call.endpointCounter % configuration.endpointCount
     }
     failOverIfNeeded(failure, since: call.endpointCounter)
-    call.cause = failure.cause(after: call.cause)
+    call.cause = failure.connectionFailureToReport(after: call.cause)
     var decision = retryDecision(call.request.rule, on: failure)
     if call.request.method != .authenticate, case .status(let status) = failure,
-      retriesWithNewToken(after: status, &call.token)
+      shouldRetryWithNewToken(after: status, &call.token)
     {
       decision = .retry
     }
@@ -154,7 +154,7 @@ extension ClientCore {
     }
   }
 
-  private mutating func handleRenewal(_ stream: Stream, _ id: StoreCallID, _ response: Bytes) {
+  private mutating func handleRenewal(_ stream: StreamID, _ id: StoreCallID, _ response: Bytes) {
     guard var call = calls[id] else { return }
     let ttl: Int64
     do throws(ProtobufError) {

@@ -5,7 +5,7 @@ import Protobuf
 /// The state of a watch, which uses one stream at a time.
 struct OpenWatch: Sendable {
   var cursor: WatchCursor
-  var delay: RetryDelay
+  var delay: RetryBackoff
   var attempt: UInt32 = 0
   /// The endpoint counter when the current attempt was sent.
   var endpointCounter = 0
@@ -15,7 +15,7 @@ struct OpenWatch: Sendable {
   /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
   var hasStream = false
   var needsProgress = false
-  var token = TokenUse()
+  var token = AuthTokenUsage()
 }
 
 extension ClientCore {
@@ -25,14 +25,14 @@ extension ClientCore {
     var cursor = WatchCursor(request)
     cursor.plantedBug = configuration.plantedBug
     watches[id] = OpenWatch(
-      cursor: cursor, delay: RetryDelay(endpoints: configuration.endpointCount))
-    openStream(id, after: Stream(owner: .watch(id), attempt: 0))
+      cursor: cursor, delay: RetryBackoff(endpoints: configuration.endpointCount))
+    openStream(id, after: StreamID(owner: .watch(id), attempt: 0))
   }
 
   /// Opens the watch's next stream after the attempt `stream`.
-  mutating func openStream(_ id: StoreWatchID, after stream: Stream) {
+  mutating func openStream(_ id: StoreWatchID, after stream: StreamID) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
-    if waitsForToken(after: stream) { return }
+    if deferUntilTokenAvailable(after: stream) { return }
     watch.attempt += 1
     watch.token.generation = authentication.generation
     watch.endpointCounter = endpointCounter
@@ -40,13 +40,13 @@ extension ClientCore {
     let message = WatchRequest(requestUnion: .create(watch.cursor.request)).encoded
     emit(
       .open(
-        Stream(owner: .watch(id), attempt: watch.attempt), endpoint: endpoint, .watch, message))
+        StreamID(owner: .watch(id), attempt: watch.attempt), endpoint: endpoint, .watch, message))
     watches[id] = watch
   }
 
   mutating func cancel(_ id: StoreWatchID) {
     guard let watch = watches.removeValue(forKey: id) else { return }
-    emit(.cancel(Stream(owner: .watch(id), attempt: watch.attempt)))
+    emit(.cancel(StreamID(owner: .watch(id), attempt: watch.attempt)))
   }
 
   /// Moves the watches from an unresponsive member to the current one. They would otherwise receive
@@ -54,7 +54,7 @@ extension ClientCore {
   mutating func moveWatches(from old: Int) {
     let affected = watches.filter { $0.value.endpointCounter % configuration.endpointCount == old }
     for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.hasStream {
-      let stream = Stream(owner: .watch(id), attempt: watch.attempt)
+      let stream = StreamID(owner: .watch(id), attempt: watch.attempt)
       emit(.cancel(stream))
       handleStreamEnd(stream, nil)
     }
@@ -63,14 +63,14 @@ extension ClientCore {
   mutating func requestProgress(_ id: StoreWatchID) {
     guard let watch = watches[id] else { return }
     watches[id]?.needsProgress = true
-    if watch.isCreated { sendProgressRequest(Stream(owner: .watch(id), attempt: watch.attempt)) }
+    if watch.isCreated { sendProgressRequest(StreamID(owner: .watch(id), attempt: watch.attempt)) }
   }
 
-  private mutating func sendProgressRequest(_ stream: Stream) {
+  private mutating func sendProgressRequest(_ stream: StreamID) {
     emit(.send(stream, WatchRequest(requestUnion: .progress(WatchProgressRequest())).encoded))
   }
 
-  mutating func handleMessage(_ stream: Stream, _ message: Bytes) {
+  mutating func handleMessage(_ stream: StreamID, _ message: Bytes) {
     guard case .watch(let id) = stream.owner, watches[id]?.attempt == stream.attempt else { return }
     let response: WatchResponse
     do throws(ProtobufError) {
@@ -104,14 +104,14 @@ extension ClientCore {
 
   /// Resumes the watch after its last delivered event, on another member if this one failed. Ends
   /// the watch if the error is not retryable.
-  mutating func handleStreamEnd(_ stream: Stream, _ failure: CallFailure?) {
+  mutating func handleStreamEnd(_ stream: StreamID, _ failure: CallFailure?) {
     guard case .watch(let id) = stream.owner, var watch = watches[id],
       watch.attempt == stream.attempt
     else { return }
     if let failure {
       failOverIfNeeded(failure, since: watch.endpointCounter)
       if case .fail(let error) = retryDecision(.stream, on: failure),
-        !reopensWithNewToken(&watch, after: failure)
+        !shouldReopenWithNewToken(&watch, after: failure)
       {
         watches[id] = nil
         return emit(.report(.delivered(id, .failure(error))))
@@ -123,12 +123,12 @@ extension ClientCore {
     scheduleRetry(stream, delay)
   }
 
-  private mutating func reopensWithNewToken(
+  private mutating func shouldReopenWithNewToken(
     _ watch: inout OpenWatch, after failure: CallFailure
   ) -> Bool {
     guard case .status(let status) = failure else { return false }
     // Early releases of etcd 3.5 report an expired token of a watch as "permission denied".
     let mayBeExpired = status == .permissionDenied && watch.token.rejections == 0
-    return retriesWithNewToken(after: mayBeExpired ? .invalidAuthToken : status, &watch.token)
+    return shouldRetryWithNewToken(after: mayBeExpired ? .invalidAuthToken : status, &watch.token)
   }
 }

@@ -34,7 +34,7 @@ public struct ClientCore: Core {
   }
 
   /// Identifies one attempt of a call or watch, which is one stream on a connection.
-  public struct Stream: Hashable, Sendable {
+  public struct StreamID: Hashable, Sendable {
     public enum Owner: Hashable, Sendable {
       case call(StoreCallID)
       case watch(StoreWatchID)
@@ -61,11 +61,11 @@ public struct ClientCore: Core {
     case requestProgress(StoreWatchID)
     case cancelWatch(StoreWatchID)
     /// The result of a `call` effect.
-    case responded(Stream, Result<Bytes, CallFailure>)
+    case responded(StreamID, Result<Bytes, CallFailure>)
     /// A message on an open stream.
-    case received(Stream, Bytes)
+    case received(StreamID, Bytes)
     /// The end of an open stream. The failure is nil if the member ended it with status OK.
-    case ended(Stream, CallFailure?)
+    case ended(StreamID, CallFailure?)
     case tick
     /// Cancels everything. Later calls and watches fail immediately.
     case close
@@ -74,12 +74,12 @@ public struct ClientCore: Core {
   public enum Effect: Sendable {
     /// Sends one request to this endpoint. A `responded` event must follow, at the latest with
     /// `.deadline` after the timeout, which includes connecting.
-    case call(Stream, endpoint: Int, MethodPath, Bytes, timeout: Duration)
+    case call(StreamID, endpoint: Int, MethodPath, Bytes, timeout: Duration)
     /// Opens a bidirectional stream and sends its first message.
-    case open(Stream, endpoint: Int, MethodPath, Bytes)
-    case send(Stream, Bytes)
+    case open(StreamID, endpoint: Int, MethodPath, Bytes)
+    case send(StreamID, Bytes)
     /// Cancels a call or stream, which then produces no more events.
-    case cancel(Stream)
+    case cancel(StreamID)
     case report(Report)
     case wake(at: Instant)
   }
@@ -114,7 +114,7 @@ public struct ClientCore: Core {
     let until: Instant
     let order: UInt64
     /// The previous attempt. The retry is ignored if a newer attempt exists or its owner has ended.
-    let stream: Stream
+    let stream: StreamID
 
     static func < (left: ScheduledRetry, right: ScheduledRetry) -> Bool {
       (left.until, left.order) < (right.until, right.order)
@@ -132,7 +132,7 @@ public struct ClientCore: Core {
 
   // MARK: - Steps
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     now = moment.instant
     swap(&effects, &pendingEffects)
     for event in events { handle(event) }
@@ -193,7 +193,7 @@ public struct ClientCore: Core {
 
   // MARK: - Time
 
-  mutating func scheduleRetry(_ stream: Stream, _ delay: Duration) {
+  mutating func scheduleRetry(_ stream: StreamID, _ delay: Duration) {
     retryCount += 1
     scheduledRetries.insert(ScheduledRetry(until: now + delay, order: retryCount, stream: stream))
   }

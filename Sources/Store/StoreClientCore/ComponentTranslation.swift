@@ -38,12 +38,12 @@ extension StoreEvent {
       let revision = batch.events.last?.kv?.modRevision ?? batch.header.revision
       self = .delivered(id, .events(revision: revision, batch.events))
     case .delivered(let id, .failure(let error)):
-      self = .delivered(id, StoreDelivery(end: error))
+      self = .delivered(id, StoreWatchDelivery(end: error))
     }
   }
 }
 
-extension StoreDelivery {
+extension StoreWatchDelivery {
   init(end error: StoreError) {
     switch error {
     case .compacted(let oldest): self = .compacted(oldest: oldest)

@@ -30,7 +30,7 @@ public enum RetryRule: Hashable, Sendable {
 }
 
 /// The backoff between attempts.
-struct RetryDelay: Hashable, Sendable {
+struct RetryBackoff: Hashable, Sendable {
   private var failures = 0
   /// Every endpoint is tried once before any wait.
   private let immediateAttempts: Int

@@ -4,7 +4,7 @@ import EtcdAPI
 /// Tracks the position of a watch, so that a new stream can resume right after the last delivered
 /// event.
 struct WatchCursor: Hashable, Sendable {
-  enum Step: Hashable, Sendable {
+  enum WatchAction: Hashable, Sendable {
     case deliver(WatchBatch)
     case created(revision: Int64)
     /// This member cannot serve the watch now, so try another one.
@@ -20,9 +20,9 @@ struct WatchCursor: Hashable, Sendable {
     self.request = request
   }
 
-  mutating func advance(_ response: WatchResponse) -> Step {
+  mutating func advance(_ response: WatchResponse) -> WatchAction {
     let revision = response.header?.revision ?? 0
-    if response.canceled { return .cancel(response) }
+    if response.canceled { return .forCanceledResponse(response) }
     if response.created {
       // Pin a watch that starts "now" to this revision, so that the next stream misses no events.
       if request.startRevision == 0 { request.startRevision = revision + 1 }
@@ -39,8 +39,8 @@ struct WatchCursor: Hashable, Sendable {
   }
 }
 
-extension WatchCursor.Step {
-  fileprivate static func cancel(_ response: WatchResponse) -> WatchCursor.Step {
+extension WatchCursor.WatchAction {
+  fileprivate static func forCanceledResponse(_ response: WatchResponse) -> WatchCursor.WatchAction {
     if response.compactRevision > 0 { return .fail(.compacted(oldest: response.compactRevision)) }
     let knownStatuses: [EtcdStatus] = [
       .permissionDenied, .invalidAuthToken, .userNameEmpty, .authRevisionOld, .futureRevision,

@@ -2,10 +2,10 @@ public import Base
 
 /// Converts losslessly between binary keys or values and command-line arguments. A byte that is not
 /// valid UTF-8 is represented by the private-use scalar U+10FF00 plus the byte.
-public enum ArgumentText {
+public enum ArgumentEncoding {
   private static let escapes: ClosedRange<UInt32> = 0x10FF80...0x10FFFF
 
-  public static func text(_ bytes: Bytes) -> String {
+  public static func encode(_ bytes: Bytes) -> String {
     if let text = bytes.utf8, !text.unicodeScalars.contains(where: { escapes ~= $0.value }) {
       return text
     }
@@ -26,7 +26,7 @@ public enum ArgumentText {
     return String(text)
   }
 
-  public static func bytes(_ text: String) -> Bytes {
+  public static func decode(_ text: String) -> Bytes {
     var bytes: [UInt8] = []
     for scalar in text.unicodeScalars {
       if escapes ~= scalar.value {

@@ -14,11 +14,11 @@ public struct BackupSummary: Sendable {
   /// `format` is the value of `--write-out`.
   public func text(format: String) throws(CommandFailure) -> String {
     let (revision, keys, bytes) = numbers
-    let cells = [GoText.hex(UInt64(hash)), "\(revision)", "\(keys)", GoText.humanized(bytes)]
+    let cells = [GoStringFormatting.hex(UInt64(hash)), "\(revision)", "\(keys)", GoStringFormatting.humanReadableSize(bytes)]
     switch try OutputFormat(parsing: format) {
     case .simple: return cells.joined(separator: ", ") + "\n"
     case .json:
-      var object = GoObject()
+      var object = GoJSONObjectBuilder()
       let names = ["hash", "revision", "totalKey", "totalSize"]
       for (name, number) in zip(names, [Int64(hash), revision, keys, bytes]) {
         object.add(name, .number(JSONNumber(number)))
@@ -28,7 +28,7 @@ public struct BackupSummary: Sendable {
       return
         "\"Hash\" : \(hash)\n\"Revision\" : \(revision)\n\"Keys\" : \(keys)\n\"Size\" : \(bytes)\n"
     case .table:
-      return TextTable.bordered(["hash", "revision", "total keys", "total size"], [cells])
+      return TextTable.renderWithBorders(["hash", "revision", "total keys", "total size"], [cells])
     case .protobuf: throw OutputFormat.protobuf.unsupported
     }
   }

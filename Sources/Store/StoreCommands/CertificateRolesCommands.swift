@@ -10,7 +10,7 @@ extension StoreCommand {
     "certificate-roles", "get",
     summary: "Print the roles (permissions) of client certificates as JSON."
   ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.certificateRoles()
     }
     if response.document.isEmpty {
@@ -27,7 +27,7 @@ extension StoreCommand {
       ResponsePrinter(style).renderSimple(kv, into: &out)
       session.console.write(out.take())
     case .json:
-      try session.emit { (out) throws(CommandFailure) in
+      try session.writeOutput { (out) throws(CommandFailure) in
         out.writeLine(goJSON: try response.json)
       }
     case .fields, .table, .protobuf: throw session.printer.style.format.unsupported
@@ -47,7 +47,7 @@ extension StoreCommand {
     } catch {
       throw CommandFailure(.invalidInput, "\(path): \(error)")
     }
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.applyCertificateRoles(document: document)
     }
     let revision = response.revision

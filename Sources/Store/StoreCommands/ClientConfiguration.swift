@@ -46,7 +46,7 @@ public struct ClientConfiguration: Hashable, Sendable {
   /// `host` is searched for the endpoints and certificates that the flags do not give.
   /// `discovered` replaces `--endpoints`.
   public init(
-    _ values: FlagValues, discovered: [String]? = nil, host: LocalStore.Host = .process
+    _ values: FlagValues, discovered: [String]? = nil, host: LocalStoreFinder.HostEnvironment = .process
   ) throws(CommandFailure) {
     // Lists are often written with spaces.
     endpoints =
@@ -62,9 +62,9 @@ public struct ClientConfiguration: Hashable, Sendable {
       keepaliveTimeout: values.duration("keepalive-timeout"))
     let usesTLS = endpoints.contains { $0.hasPrefix("https://") }
     let hasCertificates = ["cacert", "cert", "key"].contains { values.givenText($0) != nil }
-    var file: ClientFile?
+    var file: ClientConfigurationFile?
     if endpoints.isEmpty {
-      let store = try LocalStore(on: host, timeout: options.requestTimeout)
+      let store = try LocalStoreFinder(on: host, timeout: options.requestTimeout)
       (endpoints, file, notice) = (store.endpoints, store.file, store.notice)
     } else if usesTLS, !hasCertificates {
       file = try host.clientFile()

@@ -4,7 +4,7 @@ public import StoreClient
 
 /// `client.json`: the endpoints and certificates that `keelson up` and `keelson store up` record
 /// for the store's clients.
-public struct ClientFile: Hashable, Sendable {
+public struct ClientConfigurationFile: Hashable, Sendable {
   public let endpoints: [String]
   private let administrator: StoreCredentials
   /// The certificates of components, by their role.
@@ -12,7 +12,7 @@ public struct ClientFile: Hashable, Sendable {
 
   /// - Throws: a failure that names `path` and what is wrong with the document.
   public init(parsing document: Bytes, path: String) throws(CommandFailure) {
-    func failure(_ reason: String) -> CommandFailure {
+    func invalidFileError(_ reason: String) -> CommandFailure {
       CommandFailure(
         .badArguments, "\(path): \(reason)",
         hint: "Run 'keelson up' or 'keelson store up' to regenerate this file.")
@@ -21,30 +21,30 @@ public struct ClientFile: Hashable, Sendable {
     do {
       value = try JSONValue(parsing: document)
     } catch {
-      throw failure(error.description)
+      throw invalidFileError(error.description)
     }
     guard let list = value["endpoints"]?.array, !list.isEmpty else {
-      throw failure("\"endpoints\" must list at least one endpoint")
+      throw invalidFileError("\"endpoints\" must list at least one endpoint")
     }
     endpoints = list.compactMap(\.string)
     guard endpoints.count == list.count else {
-      throw failure("\"endpoints\" must be a list of strings")
+      throw invalidFileError("\"endpoints\" must be a list of strings")
     }
     let directory = path.split(atLast: "/").map { "\($0.before)/" } ?? ""
-    func file(_ name: String, in object: JSONValue) throws(CommandFailure) -> String? {
+    func filePath(_ name: String, in object: JSONValue) throws(CommandFailure) -> String? {
       guard let member = object[name], !member.isNull else { return nil }
-      guard let text = member.string else { throw failure("\"\(name)\" must be a path") }
+      guard let text = member.string else { throw invalidFileError("\"\(name)\" must be a path") }
       if text.isEmpty { return nil }
       return text.hasPrefix(bytes: "/") ? text : directory + text
     }
-    func credentials(_ object: JSONValue) throws(CommandFailure) -> StoreCredentials {
+    func parseCredentials(_ object: JSONValue) throws(CommandFailure) -> StoreCredentials {
       try StoreCredentials(
-        trustedCAs: file("cacert", in: value), certificate: file("cert", in: object),
-        key: file("key", in: object))
+        trustedCAs: filePath("cacert", in: value), certificate: filePath("cert", in: object),
+        key: filePath("key", in: object))
     }
-    administrator = try credentials(value)
+    administrator = try parseCredentials(value)
     for role in value["roles"]?.object?.members ?? [] {
-      roles[role.name] = try credentials(role.value)
+      roles[role.name] = try parseCredentials(role.value)
     }
   }
 

@@ -12,10 +12,10 @@ extension StoreCommand {
     guard values.operands.isEmpty else {
       throw CommandFailure(.badArguments, "alarm list command accepts no arguments")
     }
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.alarm(AlarmRequest(action: .get))
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -27,7 +27,7 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "alarm disarm command accepts no arguments")
     }
     // Member 0 and alarm NONE are not wildcards, so each active alarm needs its own request.
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       var all = AlarmResponse()
       for alarm in try await client.alarm(AlarmRequest(action: .get)).alarms {
         let disarmed = try await client.alarm(
@@ -36,21 +36,21 @@ extension StoreCommand {
       }
       return all
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
 
   private static let endpointStatus = StoreCommand(
-    "endpoint", "status", summary: "Print each endpoint's status.", flags: declareCluster
+    "endpoint", "status", summary: "Print each endpoint's status.", flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
-    let (responses, failures) = try await session.callEach(values) {
+    let (responses, failures) = try await session.callEachEndpoint(values) {
       (client) async throws(StoreError) in try await client.status()
     }
     for (endpoint, error) in failures {
       session.printError("Failed to get the status of endpoint \(endpoint) (\(error))")
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(responses, into: &out)
     }
     // etcdctl exits with status 1 and no further message.
@@ -60,20 +60,20 @@ extension StoreCommand {
   private static let endpointHashKV = StoreCommand(
     "endpoint", "hashkv", summary: "Print a hash of each endpoint's key-value history.",
     flags: {
-      declareCluster(&$0)
+      declareClusterFlag(&$0)
       $0.declare(
         "rev", .integer, default: "0",
         help: "highest revision to include in the hash; 0 means the latest revision")
     }
   ) { (values, session) async throws(CommandFailure) in
     let revision = values.integer("rev")
-    let (responses, failures) = try await session.callEach(values) {
+    let (responses, failures) = try await session.callEachEndpoint(values) {
       (client) async throws(StoreError) in try await client.hashKV(revision: revision)
     }
     for (endpoint, error) in failures {
       session.printError("Failed to get the hash of endpoint \(endpoint) (\(error))")
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(responses, into: &out)
     }
     let hashes = responses.map(\.response)
@@ -86,9 +86,9 @@ extension StoreCommand {
   }
 
   static let defragment = StoreCommand(
-    "defrag", summary: "Release the disk space that compaction has freed.", flags: declareCluster
+    "defrag", summary: "Release the disk space that compaction has freed.", flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
-    let (responses, failures) = try await session.callEach(values) {
+    let (responses, failures) = try await session.callEachEndpoint(values) {
       (client) async throws(StoreError) in try await client.defragment()
     }
     for response in responses {
@@ -103,10 +103,10 @@ extension StoreCommand {
   private static let endpointHealth = StoreCommand(
     "endpoint", "health",
     summary: "Check that each endpoint can reach a quorum and has no active alarm.",
-    flags: declareCluster
+    flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
     let endpoints = try await session.endpoints(values)
-    let health = await session.concurrently(endpoints) { await session.health(of: $0) }
+    let health = await session.mapConcurrently(endpoints) { await session.health(of: $0) }
     var (out, errors) = (ByteBuffer(), ByteBuffer())
     try session.printer.render(health, into: &out, errors: &errors)
     session.console.write(out.take())
@@ -116,7 +116,7 @@ extension StoreCommand {
     }
   }
 
-  @Sendable static func declareCluster(_ flags: inout FlagSet) {
+  @Sendable static func declareClusterFlag(_ flags: inout FlagSet) {
     flags.declare("cluster", .boolean, help: "use all endpoints from the cluster's member list")
   }
 }
@@ -146,7 +146,7 @@ extension CommandSession {
   /// Returns the configured endpoints, or with `--cluster` those that the members advertise.
   fileprivate func endpoints(_ values: FlagValues) async throws(CommandFailure) -> [String] {
     guard values.boolean("cluster") else { return configuration.endpoints }
-    let response = try await call { (client) async throws(StoreError) in
+    let response = try await withClient { (client) async throws(StoreError) in
       do throws(StoreError) {
         return try await client.memberList()
       } catch .timedOut {
@@ -159,7 +159,7 @@ extension CommandSession {
   }
 
   /// Runs `body` for all endpoints concurrently, and returns the results in endpoint order.
-  fileprivate func concurrently<Value: Sendable>(
+  fileprivate func mapConcurrently<Value: Sendable>(
     _ endpoints: [String], _ body: @escaping @Sendable (String) async -> Value
   ) async -> [Value] {
     await withTaskGroup(of: (Int, Value).self) { group in
@@ -172,14 +172,14 @@ extension CommandSession {
     }
   }
 
-  fileprivate func callEach<Response: Hashable & Sendable>(
+  fileprivate func callEachEndpoint<Response: Hashable & Sendable>(
     _ values: FlagValues,
     _ body: @escaping @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> (
     answers: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
   ) {
     let endpoints = try await endpoints(values)
-    let results = await concurrently(endpoints) { endpoint in await call(endpoint, body) }
+    let results = await mapConcurrently(endpoints) { endpoint in await callEndpoint(endpoint, body) }
     var responses: [EndpointResponse<Response>] = []
     var failures: [(endpoint: String, error: StoreError)] = []
     for (endpoint, result) in zip(endpoints, results) {
@@ -193,9 +193,9 @@ extension CommandSession {
   }
 
   /// Returns the status of every endpoint that responds. Fails only if none does.
-  func statuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
-    let results = await concurrently(configuration.endpoints) { endpoint in
-      await call(endpoint) { (client) async throws(StoreError) in try await client.status() }
+  func fetchEndpointStatuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
+    let results = await mapConcurrently(configuration.endpoints) { endpoint in
+      await callEndpoint(endpoint) { (client) async throws(StoreError) in try await client.status() }
     }
     var responses: [EndpointResponse<StatusResponse>] = []
     var failure = StoreError.timedOut(cause: nil)
@@ -210,7 +210,7 @@ extension CommandSession {
     return responses
   }
 
-  func call<Response: Sendable>(
+  func callEndpoint<Response: Sendable>(
     _ endpoint: String, _ body: @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async -> Result<Response, StoreError> {
     var single = configuration
@@ -225,7 +225,7 @@ extension CommandSession {
   /// Reads one key linearizably, and then the alarms, as etcdctl does since 3.5.
   fileprivate func health(of endpoint: String) async -> EndpointHealth {
     let started = ContinuousClock.now
-    let result = await call(endpoint) { (client) async throws(StoreError) in
+    let result = await callEndpoint(endpoint) { (client) async throws(StoreError) in
       do throws(StoreError) {
         _ = try await client.get("health")
       } catch .status(.permissionDenied) {

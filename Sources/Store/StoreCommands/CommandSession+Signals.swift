@@ -14,7 +14,7 @@ extension CommandSession {
   }
 
   /// Runs `body` in a task that SIGINT and SIGTERM cancel.
-  func untilStopSignal<Value: Sendable>(
+  func runUntilStopSignal<Value: Sendable>(
     _ body: @escaping @Sendable () async throws(CommandFailure) -> Value
   ) async throws(CommandFailure) -> Value {
     let task = Task(executorPreference: console.loop) { () -> Result<Value, CommandFailure> in

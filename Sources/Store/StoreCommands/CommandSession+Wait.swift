@@ -9,7 +9,7 @@ extension CommandSession {
       throw CommandFailure(.badArguments, "--wait cannot be used with --rev")
     }
     let limit = values.isGiven("command-timeout") ? values.duration("command-timeout") : nil
-    let client = try client()
+    let client = try makeClient()
     let failure: CommandFailure? = await withTaskGroup(of: CommandFailure?.self) { group in
       group.addTask {
         do throws(StoreError) {

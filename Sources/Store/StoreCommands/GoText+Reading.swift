@@ -1,7 +1,7 @@
 import Base
 
 /// Parses transaction strings and formats IDs as etcdctl does.
-extension GoText {
+extension GoStringFormatting {
   // MARK: - Quoted strings
 
   /// Consumes a double-quoted or back-quoted string at the start of `text` (`%q` of fmt.Sscanf).
@@ -72,13 +72,13 @@ extension GoText {
   static func hex(_ number: UInt64) -> String { String(number, radix: 16) }
 
   /// Formats a lease ID like `%016x`.
-  static func hex16(_ number: Int64) -> String {
+  static func paddedHex(_ number: Int64) -> String {
     let digits = String(UInt64(bitPattern: number), radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits
   }
 
   /// Returns the error message of strconv.ParseInt for `text`.
-  static func parseIntError(_ text: String) -> String {
+  static func parseIntErrorMessage(_ text: String) -> String {
     let digits = text.drop { $0 == "-" || $0 == "+" }
     let isNumber = !digits.isEmpty && digits.allSatisfy { $0.isASCII && $0.isNumber }
     let reason = isNumber ? "value out of range" : "invalid syntax"
@@ -86,7 +86,7 @@ extension GoText {
   }
 
   /// Formats a size like go-humanize's Bytes: decimal units, with one decimal place below 10.
-  static func humanized(_ bytes: Int64) -> String {
+  static func humanReadableSize(_ bytes: Int64) -> String {
     let units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"]
     var value = Double(max(bytes, 0))
     var unit = 0

@@ -2,19 +2,19 @@ import Base
 import EtcdAPI
 
 /// The flags of `get`, `put` and `del`, and the requests built from them. Also used by `txn`.
-enum KeyArguments {
+enum KeyCommandArguments {
   /// A range request and its output option.
-  struct Get: Hashable, Sendable {
+  struct GetOptions: Hashable, Sendable {
     var request: RangeRequest
     var valueOnly: Bool
   }
 
   // MARK: - get
 
-  static let getFlags = flags("get", operands: "<key> [range_end]", declareGet)
+  static let getFlags = makeFlagSet("get", operands: "<key> [range_end]", declareGetFlags)
 
-  static func declareGet(_ flags: inout FlagSet) {
-    declareConsistency(&flags)
+  static func declareGetFlags(_ flags: inout FlagSet) {
+    declareConsistencyFlag(&flags)
     flags.declare("order", .text, help: "Order of results; ASCEND or DESCEND")
     flags.declare(
       "sort-by", .text, help: "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION")
@@ -37,7 +37,7 @@ enum KeyArguments {
       "print-value-only", .boolean, help: "Only write values in the \"simple\" output format")
   }
 
-  static func range(_ values: FlagValues) throws(CommandFailure) -> Get {
+  static func parseGetOptions(_ values: FlagValues) throws(CommandFailure) -> GetOptions {
     let (key, end) = try keyRange(values, command: "get", extraOperands: true)
     var request = RangeRequest(key: key, rangeEnd: end)
     request.limit = values.integer("limit")
@@ -49,16 +49,16 @@ enum KeyArguments {
     request.keysOnly = values.boolean("keys-only")
     request.countOnly = values.boolean("count-only")
     request.serializable = try isSerializable(values)
-    try sort(&request, values)
+    try applySortFlags(&request, values)
     if request.keysOnly && request.countOnly {
       throw CommandFailure(
         .badArguments,
         "`--keys-only` and `--count-only` cannot be set at the same time, choose one")
     }
-    return Get(request: request, valueOnly: values.boolean("print-value-only"))
+    return GetOptions(request: request, valueOnly: values.boolean("print-value-only"))
   }
 
-  @Sendable static func declareConsistency(_ flags: inout FlagSet) {
+  @Sendable static func declareConsistencyFlag(_ flags: inout FlagSet) {
     flags.declare(
       "consistency", .text, default: "l",
       help: "read consistency: l (linearizable) or s (serializable)")
@@ -69,11 +69,11 @@ enum KeyArguments {
     case "l": return false
     case "s": return true
     case let other:
-      throw CommandFailure(.badFeature, "unknown consistency flag \(GoText.quoted(other))")
+      throw CommandFailure(.badFeature, "unknown consistency flag \(GoStringFormatting.quoted(other))")
     }
   }
 
-  private static func sort(
+  private static func applySortFlags(
     _ request: inout RangeRequest, _ values: FlagValues
   ) throws(CommandFailure) {
     let (order, target) = (values.text("order"), values.text("sort-by"))
@@ -97,9 +97,9 @@ enum KeyArguments {
 
   // MARK: - put
 
-  static let putFlags = flags("put", operands: "<key> <value>", declarePut)
+  static let putFlags = makeFlagSet("put", operands: "<key> <value>", declarePutFlags)
 
-  static func declarePut(_ flags: inout FlagSet) {
+  static func declarePutFlags(_ flags: inout FlagSet) {
     flags.declare(
       "lease", .text, default: "0",
       help: "ID (in hexadecimal) of the lease to attach to the key; 0 means no lease")
@@ -110,14 +110,14 @@ enum KeyArguments {
 
   /// `input` reads all of standard input, and is called only if no value is given. It returns nil
   /// if standard input is unavailable.
-  static func put(
+  static func makePutRequest(
     _ values: FlagValues, input: () throws(CommandFailure) -> Bytes?
   ) throws(CommandFailure) -> PutRequest {
     let operands = values.operands
     let wrongCount = CommandFailure(
       .badArguments, "put command needs 1 argument and input from stdin or 2 arguments")
     guard let key = operands.first else { throw wrongCount }
-    var request = PutRequest(key: ArgumentText.bytes(key))
+    var request = PutRequest(key: ArgumentEncoding.decode(key))
     request.prevKv = values.boolean("prev-kv")
     request.ignoreValue = values.boolean("ignore-value")
     request.ignoreLease = values.boolean("ignore-lease")
@@ -127,7 +127,7 @@ enum KeyArguments {
           .badArguments, "put command needs only 1 argument when 'ignore-value' is set")
       }
     } else if operands.count > 1 {
-      request.value = ArgumentText.bytes(operands[1])
+      request.value = ArgumentEncoding.decode(operands[1])
     } else {
       guard let value = try input(), !value.isEmpty else { throw wrongCount }
       request.value = value
@@ -136,7 +136,7 @@ enum KeyArguments {
     guard let id = Int64(lease, radix: 16) else {
       throw CommandFailure(
         .badArguments,
-        "bad lease ID (\(GoText.parseIntError(lease))), expecting ID in Hex")
+        "bad lease ID (\(GoStringFormatting.parseIntErrorMessage(lease))), expecting ID in Hex")
     }
     request.lease = id
     return request
@@ -144,9 +144,9 @@ enum KeyArguments {
 
   // MARK: - del
 
-  static let deleteFlags = flags("del", operands: "<key> [range_end]", declareDelete)
+  static let deleteFlags = makeFlagSet("del", operands: "<key> [range_end]", declareDeleteFlags)
 
-  static func declareDelete(_ flags: inout FlagSet) {
+  static func declareDeleteFlags(_ flags: inout FlagSet) {
     flags.declare("prefix", .boolean, help: "delete keys with matching prefix")
     flags.declare(
       "range", .boolean,
@@ -157,7 +157,7 @@ enum KeyArguments {
       help: "delete keys that are greater than or equal to the given key in byte order")
   }
 
-  static func delete(_ values: FlagValues) throws(CommandFailure) -> DeleteRangeRequest {
+  static func makeDeleteRequest(_ values: FlagValues) throws(CommandFailure) -> DeleteRangeRequest {
     let (key, end) = try keyRange(values, command: "del", extraOperands: false)
     return DeleteRangeRequest(key: key, rangeEnd: end, prevKv: values.boolean("prev-kv"))
   }
@@ -179,14 +179,14 @@ enum KeyArguments {
         .badArguments,
         "\(command) command needs one argument as key and an optional argument as range_end")
     }
-    let key = ArgumentText.bytes(first)
+    let key = ArgumentEncoding.decode(first)
     if values.operands.count > 1 {
       if isPrefix || isFromKey {
         throw CommandFailure(
           .badArguments,
           "too many arguments, only accept one argument when `--prefix` or `--from-key` is set")
       }
-      return (key, ArgumentText.bytes(values.operands[1]))
+      return (key, ArgumentEncoding.decode(values.operands[1]))
     }
     if isPrefix {
       let request = RangeRequest(prefix: key)
@@ -196,7 +196,7 @@ enum KeyArguments {
     return (key, Bytes())
   }
 
-  private static func flags(
+  private static func makeFlagSet(
     _ name: String, operands: String, _ declare: (inout FlagSet) -> Void
   ) -> FlagSet {
     var flags = FlagSet(command: name, operands: operands)

@@ -6,7 +6,7 @@ extension StoreCommand {
   static let get = StoreCommand(
     "get", operands: "<key> [range_end]", summary: "Get the key or a range of keys.",
     flags: { flags in
-      KeyArguments.declareGet(&flags)
+      KeyCommandArguments.declareGetFlags(&flags)
       flags.declare(
         "stream", .boolean,
         help: "Stream the result in several messages instead of one (the RangeStream RPC)")
@@ -15,7 +15,7 @@ extension StoreCommand {
         help: "wait until a key exists, without a time limit unless --command-timeout is set")
     }
   ) { (values, session) async throws(CommandFailure) in
-    var get = try KeyArguments.range(values)
+    var get = try KeyCommandArguments.parseGetOptions(values)
     var style = session.printer.style
     if get.valueOnly && style.format != .simple {
       throw CommandFailure(.badArguments, "print-value-only is only for `--write-out=simple`")
@@ -27,10 +27,10 @@ extension StoreCommand {
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     if values.boolean("wait") { try await session.awaitKey(of: request, values) }
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       if request.countOnly {
         try printer.render(count: response, into: &out)
       } else {
@@ -41,16 +41,16 @@ extension StoreCommand {
 
   static let put = StoreCommand(
     "put", operands: "<key> [value, else from standard input]",
-    summary: "Put the given key into the store.", flags: KeyArguments.declarePut
+    summary: "Put the given key into the store.", flags: KeyCommandArguments.declarePutFlags
   ) { (values, session) async throws(CommandFailure) in
-    let request = try KeyArguments.put(values) {
+    let request = try KeyCommandArguments.makePutRequest(values) {
       () throws(CommandFailure) in session.console.readAll()
     }
-    try session.checkFormat()
-    let response = try await session.call { (client) async throws(StoreError) in
+    try session.rejectTableFormat()
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.put(request)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -58,23 +58,23 @@ extension StoreCommand {
   static let delete = StoreCommand(
     "del", operands: "<key> [range_end]",
     summary: "Remove the key or a range of keys [key, range_end).",
-    flags: KeyArguments.declareDelete
+    flags: KeyCommandArguments.declareDeleteFlags
   ) { (values, session) async throws(CommandFailure) in
-    let request = try KeyArguments.delete(values)
-    try session.checkFormat()
+    let request = try KeyCommandArguments.makeDeleteRequest(values)
+    try session.rejectTableFormat()
     if values.operands.count == 2, !values.boolean("range") {
       // `del a b` is easily mistaken for deleting two keys.
-      let (first, end) = (GoText.quoted(request.key), GoText.quoted(request.rangeEnd))
+      let (first, end) = (GoStringFormatting.quoted(request.key), GoStringFormatting.quoted(request.rangeEnd))
       session.console.writeError(
         Bytes(
           "Warning: all keys from \(first) up to \(end) will be deleted in 2 seconds. "
             + "Press Ctrl-C to cancel, or pass --range to skip the delay.\n"))
       try? await Task.sleep(for: .seconds(2))
     }
-    let response = try await session.call { (client) async throws(StoreError) in
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.deleteRange(request)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -93,10 +93,10 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "compaction command needs 1 argument")
     }
     guard let revision = Int64(text) else {
-      throw CommandFailure(.error, GoText.parseIntError(text))
+      throw CommandFailure(.error, GoStringFormatting.parseIntErrorMessage(text))
     }
     let physical = values.boolean("physical")
-    _ = try await session.call { (client) async throws(StoreError) in
+    _ = try await session.withClient { (client) async throws(StoreError) in
       try await client.compact(CompactionRequest(revision: revision, physical: physical))
     }
     session.console.write(Bytes("compacted revision \(revision)\n"))
@@ -113,11 +113,11 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "txn command does not accept argument")
     }
     let request = try await session.readTransaction(prompts: values.boolean("interactive"))
-    try session.checkFormat()
-    let response = try await session.call { (client) async throws(StoreError) in
+    try session.rejectTableFormat()
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.txn(request)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -125,25 +125,25 @@ extension StoreCommand {
 
 extension CommandSession {
   func show(_ response: RangeResponse) throws(CommandFailure) {
-    try emit { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
+    try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
   }
 
   /// Rejects the table format, which only members and endpoints have, before anything is changed.
-  func checkFormat() throws(CommandFailure) {
+  func rejectTableFormat() throws(CommandFailure) {
     if printer.style.format == .table { throw printer.style.format.unsupported }
   }
 
   fileprivate func readTransaction(prompts: Bool) async throws(CommandFailure) -> TxnRequest {
     var script = TransactionScript()
-    func prompt() {
+    func printSectionPrompt() {
       if prompts, let section = script.section { console.write(Bytes(section.prompt + "\n")) }
     }
-    prompt()
+    printSectionPrompt()
     for await line in console.lines() {
       let before = script.section
       try script.append(line: line)
       if script.section == nil { return script.transaction }
-      if script.section != before { prompt() }
+      if script.section != before { printSectionPrompt() }
     }
     throw CommandFailure(
       .invalidInput, "EOF",

@@ -14,13 +14,13 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "lease grant command needs TTL argument")
     }
     guard let ttl = Int64(text) else {
-      throw CommandFailure(.badArguments, "bad TTL (\(GoText.parseIntError(text)))")
+      throw CommandFailure(.badArguments, "bad TTL (\(GoStringFormatting.parseIntErrorMessage(text)))")
     }
-    try session.checkLeaseFormat()
-    let response = try await session.call(prefix: "failed to grant lease") {
+    try session.checkLeaseOutputFormat()
+    let response = try await session.callWrappingError(prefix: "failed to grant lease") {
       (client) async throws(StoreError) in try await client.leaseGrant(ttl: ttl)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -31,12 +31,12 @@ extension StoreCommand {
     guard values.operands.count == 1, let text = values.operands.first else {
       throw CommandFailure(.badArguments, "lease revoke command needs 1 argument")
     }
-    let id = try leaseID(text)
-    try session.checkLeaseFormat()
-    let response = try await session.call(prefix: "failed to revoke lease") {
+    let id = try parseLeaseID(text)
+    try session.checkLeaseOutputFormat()
+    let response = try await session.callWrappingError(prefix: "failed to revoke lease") {
       (client) async throws(StoreError) in try await client.leaseRevoke(id: id)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, id: id, into: &out)
     }
   }
@@ -49,12 +49,12 @@ extension StoreCommand {
     guard values.operands.count == 1, let text = values.operands.first else {
       throw CommandFailure(.badArguments, "lease timetolive command needs lease ID as argument")
     }
-    let (id, withKeys) = (try leaseID(text), values.boolean("keys"))
-    let response = try await session.call(failingWith: .badConnection) {
+    let (id, withKeys) = (try parseLeaseID(text), values.boolean("keys"))
+    let response = try await session.withClient(failingWith: .badConnection) {
       (client) async throws(StoreError) in
       try await client.leaseTimeToLive(id: id, keys: withKeys)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, withKeys: withKeys, into: &out)
     }
   }
@@ -62,10 +62,10 @@ extension StoreCommand {
   private static let leaseList = StoreCommand(
     "lease", "list", summary: "List all active leases."
   ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.call(failingWith: .badConnection) {
+    let response = try await session.withClient(failingWith: .badConnection) {
       (client) async throws(StoreError) in try await client.leases()
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -77,32 +77,32 @@ extension StoreCommand {
     guard values.operands.count == 1, let text = values.operands.first else {
       throw CommandFailure(.badArguments, "lease keep-alive command needs lease ID as argument")
     }
-    let id = try leaseID(text)
-    try session.checkLeaseFormat()
+    let id = try parseLeaseID(text)
+    try session.checkLeaseOutputFormat()
     if values.boolean("once") {
-      let response = try await session.call(failingWith: .badConnection) {
+      let response = try await session.withClient(failingWith: .badConnection) {
         (client) async throws(StoreError) in try await client.keepAliveOnce(id: id)
       }
-      try session.emit { (out) throws(CommandFailure) in
+      try session.writeOutput { (out) throws(CommandFailure) in
         try session.printer.render(response, into: &out)
       }
     } else {
-      try await session.keepAlive(id)
+      try await session.keepLeaseAlive(id)
     }
   }
 
-  private static func leaseID(_ text: String) throws(CommandFailure) -> Int64 {
+  private static func parseLeaseID(_ text: String) throws(CommandFailure) -> Int64 {
     guard let id = Int64(text, radix: 16) else {
       throw CommandFailure(
         .badArguments,
-        "bad lease ID arg (\(GoText.parseIntError(text))), expecting ID in Hex")
+        "bad lease ID arg (\(GoStringFormatting.parseIntErrorMessage(text))), expecting ID in Hex")
     }
     return id
   }
 }
 
 extension CommandSession {
-  fileprivate func checkLeaseFormat() throws(CommandFailure) {
+  fileprivate func checkLeaseOutputFormat() throws(CommandFailure) {
     switch printer.style.format {
     case .simple, .json, .fields: break
     case .table, .protobuf: throw printer.style.format.unsupported
@@ -110,33 +110,33 @@ extension CommandSession {
   }
 
   /// Like `call`, but wraps the store's error message in etcdctl's prefix.
-  fileprivate func call<Response>(
+  fileprivate func callWrappingError<Response>(
     prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do {
-      return try await call(body)
+      return try await withClient(body)
     } catch {
       throw CommandFailure(error.code, "\(prefix) (\(error.message))", hint: error.hint)
     }
   }
 
-  fileprivate func keepAlive(_ id: Int64) async throws(CommandFailure) {
+  fileprivate func keepLeaseAlive(_ id: Int64) async throws(CommandFailure) {
     do throws(StoreError) {
-      for try await response in try client(for: id) {
+      for try await response in try startKeepAlive(for: id) {
         do throws(CommandFailure) {
-          try emit { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
+          try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
         } catch {
           console.writeError(Bytes(error.text))
         }
       }
     } catch .leaseExpired {
-      console.write(Bytes("lease \(GoText.hex16(id)) expired or revoked.\n"))
+      console.write(Bytes("lease \(GoStringFormatting.paddedHex(id)) expired or revoked.\n"))
     } catch {
       throw CommandFailure(error)
     }
   }
 
-  private func client(for id: Int64) throws(StoreError) -> LeaseKeepAlive {
+  private func startKeepAlive(for id: Int64) throws(StoreError) -> LeaseKeepAlive {
     try console.connect(configuration).keepAlive(id: id)
   }
 }

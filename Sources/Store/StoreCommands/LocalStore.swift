@@ -9,9 +9,9 @@ import Linux
 ///
 /// These may be different stores, so their endpoints are never combined, and a client does not
 /// move to the next one when its store is down.
-public struct LocalStore: Hashable, Sendable {
+public struct LocalStoreFinder: Hashable, Sendable {
   public private(set) var endpoints = Self.memberEndpoints
-  public let file: ClientFile?
+  public let file: ClientConfigurationFile?
   /// A line for standard error, if the user may expect a different store.
   public private(set) var notice: String?
 
@@ -23,7 +23,7 @@ public struct LocalStore: Hashable, Sendable {
   private static let pollInterval = Duration.milliseconds(20)
   private static let startupTimeMax = Duration.seconds(1)
 
-  public struct Host: Sendable {
+  public struct HostEnvironment: Sendable {
     public let clientFilePath: String
     /// Whether the user chose the state directory. Port 2379 is then not tried.
     public let hasChosenDirectory: Bool
@@ -34,7 +34,7 @@ public struct LocalStore: Hashable, Sendable {
 
   /// If nothing listens yet, this waits for a second, or for `timeout` if that is shorter: the
   /// previous line of a script may have started a server in the background.
-  public init(on host: Host, timeout: Duration = .seconds(1)) throws(CommandFailure) {
+  public init(on host: HostEnvironment, timeout: Duration = .seconds(1)) throws(CommandFailure) {
     file = try host.clientFile()
     if let file { endpoints = file.endpoints }
     guard let isListening = host.isListening else { return }
@@ -61,7 +61,7 @@ public struct LocalStore: Hashable, Sendable {
 
   /// Returns a warning for a process that waits for its store, if the host has none. The process
   /// has no certificate, so it cannot use a store that `keelson store up` creates later.
-  public static func missingNotice(on host: Host) -> String? {
+  public static func missingStoreWarning(on host: HostEnvironment) -> String? {
     guard !Files.exists(host.clientFilePath), let isListening = host.isListening,
       !(memberPorts + (host.hasChosenDirectory ? [] : [serverPort])).contains(where: isListening)
     else { return nil }
@@ -70,7 +70,7 @@ public struct LocalStore: Hashable, Sendable {
   }
 
   /// Returns whether the server that a client without `client.json` would use accepts plaintext.
-  public static func servesPlaintext(on host: Host) -> Bool {
+  public static func servesPlaintext(on host: HostEnvironment) -> Bool {
     let ports = memberPorts + (host.hasChosenDirectory ? [] : [serverPort])
     guard let port = ports.first(where: { host.isListening?($0) == true }) else { return false }
     do {
@@ -112,12 +112,12 @@ public struct LocalStore: Hashable, Sendable {
   }
 }
 
-extension LocalStore.Host {
+extension LocalStoreFinder.HostEnvironment {
   public static var process: Self {
     var environment: [String: String] = [:]
     for name in ["KEELSON_DIR", "HOME"] { environment[name] = Machine.environmentValue(name) }
     return Self(
-      environment: environment, isRoot: Machine.userID == 0, readFile: read,
+      environment: environment, isRoot: Machine.userID == 0, readFile: readFileIfExists,
       isListening: acceptsConnections)
   }
 
@@ -132,18 +132,18 @@ extension LocalStore.Host {
     readFile: @escaping @Sendable (String) throws(CommandFailure) -> Bytes?,
     isListening: (@Sendable (UInt16) -> Bool)?
   ) {
-    clientFilePath = ClientFile.path(environment: environment, isRoot: isRoot)
+    clientFilePath = ClientConfigurationFile.path(environment: environment, isRoot: isRoot)
     hasChosenDirectory = environment["KEELSON_DIR"]?.isEmpty == false
     self.readFile = readFile
     self.isListening = isListening
   }
 
-  func clientFile() throws(CommandFailure) -> ClientFile? {
+  func clientFile() throws(CommandFailure) -> ClientConfigurationFile? {
     guard let document = try readFile(clientFilePath) else { return nil }
-    return try ClientFile(parsing: document, path: clientFilePath)
+    return try ClientConfigurationFile(parsing: document, path: clientFilePath)
   }
 
-  @Sendable private static func read(_ path: String) throws(CommandFailure) -> Bytes? {
+  @Sendable private static func readFileIfExists(_ path: String) throws(CommandFailure) -> Bytes? {
     do {
       return try Files.read(path)
     } catch {
@@ -156,9 +156,9 @@ extension LocalStore.Host {
   @Sendable private static func acceptsConnections(at port: UInt16) -> Bool {
     do {
       let socket = try Socket.connect(to: SocketAddress(.loopbackV4, port: port))
-      LocalStore.wait(.milliseconds(200), for: socket.rawValue)
+      LocalStoreFinder.wait(.milliseconds(200), for: socket.rawValue)
       // Without an error the connection is established, or waits in the listener's backlog.
-      try socket.pendingError()
+      try socket.throwPendingError()
       return true
     } catch {
       return false

@@ -10,13 +10,13 @@ extension StoreCommand {
 
   private static let memberList = StoreCommand(
     "member", "list", summary: "List the store's members.",
-    flags: KeyArguments.declareConsistency
+    flags: KeyCommandArguments.declareConsistencyFlag
   ) { (values, session) async throws(CommandFailure) in
-    let isSerializable = try KeyArguments.isSerializable(values)
-    let response = try await session.call { (client) async throws(StoreError) in
+    let isSerializable = try KeyCommandArguments.isSerializable(values)
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.memberList(linearizable: !isSerializable)
     }
-    try session.emit { (out) throws(CommandFailure) in
+    try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, into: &out)
     }
   }
@@ -25,61 +25,61 @@ extension StoreCommand {
     "member", "add", operands: "NAME",
     summary: "Add a member to the store; run this before you start the new member.",
     flags: { flags in
-      declarePeerURLs(&flags)
+      declarePeerURLsFlag(&flags)
       flags.declare(
         "learner", .boolean,
         help: "add the member as a learner, which does not vote until it is promoted")
     }
   ) { (values, session) async throws(CommandFailure) in
-    let name = try operand(of: values, "the name of the new member")
+    let name = try singleOperand(of: values, "the name of the new member")
     let urls = try peerURLs(values)
-    guard try await !session.members().contains(where: { $0.name == name }) else {
+    guard try await !session.listMembers().contains(where: { $0.name == name }) else {
       throw CommandFailure(
         .error, "a member named \(name) already exists",
         hint: "Choose another name. If that member has lost its data, run 'keelson store member "
           + "replace \(name)'.")
     }
-    try await session.add(name, at: urls, isLearner: values.boolean("learner"))
+    try await session.addMember(name, at: urls, isLearner: values.boolean("learner"))
   }
 
   private static let memberRemove = StoreCommand(
     "member", "remove", operands: "MEMBER",
     summary: "Remove a member from the store cluster; its process then exits."
   ) { (values, session) async throws(CommandFailure) in
-    try await session.remove(session.member(operand(of: values)))
+    try await session.remove(session.findMember(singleOperand(of: values)))
   }
 
   private static let memberUpdate = StoreCommand(
     "member", "update", operands: "MEMBER", summary: "Update the peer URLs of a member.",
-    flags: declarePeerURLs
+    flags: declarePeerURLsFlag
   ) { (values, session) async throws(CommandFailure) in
     let urls = try peerURLs(values)
-    let member = try await session.member(operand(of: values))
-    let response = try await session.call { (client) async throws(StoreError) in
+    let member = try await session.findMember(singleOperand(of: values))
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.memberUpdate(id: member.id, peerURLs: urls)
     }
-    try session.show(MemberOutcome("updated in", member, response.header, response.members))
+    try session.show(MemberChangeResult("updated in", member, response.header, response.members))
   }
 
   private static let memberPromote = StoreCommand(
     "member", "promote", operands: "MEMBER",
     summary: "Promote a learner (non-voting member) to a voting member."
   ) { (values, session) async throws(CommandFailure) in
-    let member = try await session.member(operand(of: values))
-    let response = try await session.call { (client) async throws(StoreError) in
+    let member = try await session.findMember(singleOperand(of: values))
+    let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.memberPromote(id: member.id)
     }
-    try session.show(MemberOutcome("promoted in", member, response.header, response.members))
+    try session.show(MemberChangeResult("promoted in", member, response.header, response.members))
   }
 
   private static let memberReplace = StoreCommand(
     "member", "replace", operands: "MEMBER",
     summary: "Replace a member that has lost its data, keeping its name and URLs."
   ) { (values, session) async throws(CommandFailure) in
-    let member = try await session.member(operand(of: values))
+    let member = try await session.findMember(singleOperand(of: values))
     try await session.remove(member)
     do throws(CommandFailure) {
-      try await session.add(member.name, at: member.peerURLs, isLearner: member.isLearner)
+      try await session.addMember(member.name, at: member.peerURLs, isLearner: member.isLearner)
     } catch {
       let urls = member.peerURLs.joined(separator: ",")
       throw CommandFailure(
@@ -94,23 +94,23 @@ extension StoreCommand {
   static let moveLeader = StoreCommand(
     "move-leader", operands: "MEMBER", summary: "Transfer leadership to another member."
   ) { (values, session) async throws(CommandFailure) in
-    let transferee = try await session.member(operand(of: values)).id
-    let statuses = try await session.statuses()
+    let transferee = try await session.findMember(singleOperand(of: values)).id
+    let statuses = try await session.fetchEndpointStatuses()
     guard let leader = statuses.first(where: { $0.response.leader == $0.response.header?.memberID })
     else {
       throw CommandFailure(
         .badArguments, "no leader endpoint given at \(session.configuration.endpoints)",
         hint: "List all members in --endpoints.")
     }
-    let result = await session.call(leader.endpoint) { (client) async throws(StoreError) in
+    let result = await session.callEndpoint(leader.endpoint) { (client) async throws(StoreError) in
       try await client.moveLeader(to: transferee)
     }
     if case .failure(let error) = result { throw CommandFailure(error) }
-    let (old, new) = (GoText.hex(leader.response.leader), GoText.hex(transferee))
+    let (old, new) = (GoStringFormatting.hex(leader.response.leader), GoStringFormatting.hex(transferee))
     session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
   }
 
-  private static func operand(
+  private static func singleOperand(
     of values: FlagValues, _ expected: String = "a member ID, name or peer URL"
   ) throws(CommandFailure) -> String {
     guard values.operands.count == 1, !values.operands[0].isEmpty else {
@@ -119,7 +119,7 @@ extension StoreCommand {
     return values.operands[0]
   }
 
-  @Sendable private static func declarePeerURLs(_ flags: inout FlagSet) {
+  @Sendable private static func declarePeerURLsFlag(_ flags: inout FlagSet) {
     flags.declare("peer-urls", .text, help: "comma-separated peer URLs of the member")
   }
 
@@ -134,12 +134,12 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  fileprivate func members() async throws(CommandFailure) -> [Member] {
-    try await call { (client) async throws(StoreError) in try await client.memberList().members }
+  fileprivate func listMembers() async throws(CommandFailure) -> [Member] {
+    try await withClient { (client) async throws(StoreError) in try await client.memberList().members }
   }
 
-  fileprivate func member(_ reference: String) async throws(CommandFailure) -> Member {
-    let members = try await members()
+  fileprivate func findMember(_ reference: String) async throws(CommandFailure) -> Member {
+    let members = try await listMembers()
     let id = UInt64(reference, radix: 16)
     if let member = members.first(where: { $0.id == id }) { return member }
     let named = members.filter { $0.name == reference || $0.peerURLs.contains(reference) }
@@ -153,27 +153,27 @@ extension CommandSession {
     return named[0]
   }
 
-  fileprivate func add(
+  fileprivate func addMember(
     _ name: String, at urls: [String], isLearner: Bool
   ) async throws(CommandFailure) {
-    let response = try await call { (client) async throws(StoreError) in
+    let response = try await withClient { (client) async throws(StoreError) in
       try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
     }
     let member = response.member ?? Member()
-    var outcome = MemberOutcome(
+    var outcome = MemberChangeResult(
       isLearner ? "added as learner to" : "added to", member, response.header, response.members)
     outcome.newName = name
     try show(outcome)
   }
 
   fileprivate func remove(_ member: Member) async throws(CommandFailure) {
-    let response = try await call { (client) async throws(StoreError) in
+    let response = try await withClient { (client) async throws(StoreError) in
       try await client.memberRemove(id: member.id)
     }
-    try show(MemberOutcome("removed from", member, response.header, response.members))
+    try show(MemberChangeResult("removed from", member, response.header, response.members))
   }
 
-  fileprivate func show(_ outcome: MemberOutcome) throws(CommandFailure) {
-    try emit { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
+  fileprivate func show(_ outcome: MemberChangeResult) throws(CommandFailure) {
+    try writeOutput { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
   }
 }

@@ -3,7 +3,7 @@ import EtcdAPI
 import JSON
 
 /// Builds a JSON object as Go's encoding/json writes a struct with `omitempty` tags.
-struct GoObject {
+struct GoJSONObjectBuilder {
   private(set) var object = JSONObject()
 
   mutating func add(_ name: String, _ value: JSONValue) {
@@ -39,7 +39,7 @@ struct GoObject {
   }
 
   /// Adds the header's fields at the top level, because Go embeds the header in lease responses.
-  mutating func embed(_ header: ResponseHeader?) {
+  mutating func addHeaderFields(_ header: ResponseHeader?) {
     let header = header ?? ResponseHeader()
     add("cluster_id", nonzero: header.clusterID)
     add("member_id", nonzero: header.memberID)
@@ -50,19 +50,19 @@ struct GoObject {
   var value: JSONValue { .object(object) }
 }
 
-private func goObject(_ build: (inout GoObject) -> Void) -> JSONValue {
-  var object = GoObject()
+private func buildGoJSONObject(_ build: (inout GoJSONObjectBuilder) -> Void) -> JSONValue {
+  var object = GoJSONObjectBuilder()
   build(&object)
   return object.value
 }
 
 extension ResponseHeader {
-  var goJSON: JSONValue { goObject { $0.embed(self) } }
+  var goJSON: JSONValue { buildGoJSONObject { $0.addHeaderFields(self) } }
 }
 
 extension KeyValue {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add("key", nonempty: key)
       $0.add("create_revision", nonzero: createRevision)
       $0.add("mod_revision", nonzero: modRevision)
@@ -75,7 +75,7 @@ extension KeyValue {
 
 extension RangeResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("kvs", nonempty: kvs.map(\.goJSON))
       $0.add("more", ifTrue: more)
@@ -86,7 +86,7 @@ extension RangeResponse {
 
 extension PutResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       if let prevKv { $0.add("prev_kv", prevKv.goJSON) }
     }
@@ -95,7 +95,7 @@ extension PutResponse {
 
 extension DeleteRangeResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("deleted", nonzero: deleted)
       $0.add("prev_kvs", nonempty: prevKvs.map(\.goJSON))
@@ -105,7 +105,7 @@ extension DeleteRangeResponse {
 
 extension TxnResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("succeeded", ifTrue: succeeded)
       $0.add("responses", nonempty: responses.map(\.goJSON))
@@ -146,7 +146,7 @@ func watchJSON(
 
 extension Event {
   fileprivate var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add("type", nonzero: Int64(type.rawValue))
       if let kv { $0.add("kv", kv.goJSON) }
       if let prevKv { $0.add("prev_kv", prevKv.goJSON) }
@@ -156,8 +156,8 @@ extension Event {
 
 extension LeaseGrantResponse {
   var goJSON: JSONValue {
-    goObject {
-      $0.embed(header)
+    buildGoJSONObject {
+      $0.addHeaderFields(header)
       $0.add("ID", .number(JSONNumber(id)))
       $0.add("TTL", .number(JSONNumber(ttl)))
       $0.add("Error", .string(error))
@@ -166,13 +166,13 @@ extension LeaseGrantResponse {
 }
 
 extension LeaseRevokeResponse {
-  var goJSON: JSONValue { goObject { $0.add(header: header) } }
+  var goJSON: JSONValue { buildGoJSONObject { $0.add(header: header) } }
 }
 
 extension LeaseTimeToLiveResponse {
   var goJSON: JSONValue {
-    goObject {
-      $0.embed(header)
+    buildGoJSONObject {
+      $0.addHeaderFields(header)
       $0.add("id", .number(JSONNumber(id)))
       $0.add("ttl", .number(JSONNumber(ttl)))
       $0.add("granted-ttl", .number(JSONNumber(grantedTTL)))
@@ -183,8 +183,8 @@ extension LeaseTimeToLiveResponse {
 
 extension LeaseLeasesResponse {
   var goJSON: JSONValue {
-    goObject {
-      $0.embed(header)
+    buildGoJSONObject {
+      $0.addHeaderFields(header)
       $0.add("leases", .array(leases.map { ["id": .number(JSONNumber($0.id))] }))
     }
   }
@@ -192,8 +192,8 @@ extension LeaseLeasesResponse {
 
 extension LeaseKeepAliveResponse {
   var goJSON: JSONValue {
-    goObject {
-      $0.embed(header)
+    buildGoJSONObject {
+      $0.addHeaderFields(header)
       $0.add("ID", .number(JSONNumber(id)))
       $0.add("TTL", .number(JSONNumber(ttl)))
     }
@@ -203,17 +203,17 @@ extension LeaseKeepAliveResponse {
 extension MemberListResponse {
   /// The output for `--hex`, in which IDs are strings that JSON readers do not round.
   var hexJSON: JSONValue {
-    var (list, header) = (GoObject(), GoObject())
-    header.add("cluster_id", .string(GoText.hex(self.header?.clusterID ?? 0)))
-    header.add("member_id", .string(GoText.hex(self.header?.memberID ?? 0)))
+    var (list, header) = (GoJSONObjectBuilder(), GoJSONObjectBuilder())
+    header.add("cluster_id", .string(GoStringFormatting.hex(self.header?.clusterID ?? 0)))
+    header.add("member_id", .string(GoStringFormatting.hex(self.header?.memberID ?? 0)))
     header.add("raft_term", nonzero: self.header?.raftTerm ?? 0)
     list.add("header", header.value)
-    list.add("members", nonempty: members.map { $0.goJSON(id: .string(GoText.hex($0.id))) })
+    list.add("members", nonempty: members.map { $0.goJSON(id: .string(GoStringFormatting.hex($0.id))) })
     return list.value
   }
 
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("members", nonempty: members.map(\.goJSON))
     }
@@ -224,7 +224,7 @@ extension Member {
   var goJSON: JSONValue { goJSON(id: .number(JSONNumber(id))) }
 
   fileprivate func goJSON(id: JSONValue) -> JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add("ID", id)
       $0.add("name", nonempty: name)
       $0.add("peerURLs", nonempty: peerURLs.map(JSONValue.string))
@@ -236,7 +236,7 @@ extension Member {
 
 extension AlarmResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("alarms", nonempty: alarms.map(\.goJSON))
     }
@@ -245,7 +245,7 @@ extension AlarmResponse {
 
 extension AlarmMember {
   fileprivate var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add("memberID", nonzero: memberID)
       $0.add("alarm", nonzero: Int64(alarm.rawValue))
     }
@@ -254,7 +254,7 @@ extension AlarmMember {
 
 extension StatusResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("version", nonempty: version)
       $0.add("dbSize", nonzero: dbSize)
@@ -273,7 +273,7 @@ extension StatusResponse {
 
 extension HashKVResponse {
   var goJSON: JSONValue {
-    goObject {
+    buildGoJSONObject {
       $0.add(header: header)
       $0.add("hash", nonzero: UInt64(hash))
       $0.add("compact_revision", nonzero: compactRevision)

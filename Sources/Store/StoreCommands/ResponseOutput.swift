@@ -4,10 +4,10 @@ import JSON
 import Protobuf
 
 /// A small response in each output format.
-struct ResponseOutput {
+struct FormattedResponse {
   var simple: Bytes
   /// The JSON object, which starts with the header.
-  var json = GoObject()
+  var json = GoJSONObjectBuilder()
   /// The lines that follow the header in the `fields` format.
   var fields: [(name: String, value: String)] = []
   fileprivate let header: ResponseHeader?
@@ -16,7 +16,7 @@ struct ResponseOutput {
   /// `lines` is the `simple` format without its last newline. If it is empty, nothing is printed.
   init(_ response: some ProtobufMessage, _ header: ResponseHeader?, _ lines: String) {
     self.header = header
-    simple = lines.isEmpty ? Bytes() : ArgumentText.bytes(lines + "\n")
+    simple = lines.isEmpty ? Bytes() : ArgumentEncoding.decode(lines + "\n")
     protobuf = response.encoded
     json.add(header: header)
   }
@@ -24,13 +24,13 @@ struct ResponseOutput {
   /// Adds a list of names to the `json` and `fields` formats.
   mutating func add(_ field: String, names: [String]) {
     json.add(field.lowercased(), nonempty: names.map(JSONValue.string))
-    fields.append((field, names.map(GoText.quoted).joined(separator: " ")))
+    fields.append((field, names.map(GoStringFormatting.quoted).joined(separator: " ")))
   }
 }
 
 extension CommandSession {
-  func show(_ output: ResponseOutput) throws(CommandFailure) {
-    try emit { (out) throws(CommandFailure) in
+  func show(_ output: FormattedResponse) throws(CommandFailure) {
+    try writeOutput { (out) throws(CommandFailure) in
       switch printer.style.format {
       case .simple: out.write(output.simple)
       case .json: out.writeLine(goJSON: output.json.value)

@@ -30,8 +30,8 @@ extension ResponsePrinter {
     case .fields:
       renderHeader(response.header, into: &out)
       for alarm in response.alarms {
-        field("MemberID", alarm.memberID, into: &out)
-        field("AlarmType", alarm.alarm.goText, into: &out)
+        renderField("MemberID", alarm.memberID, into: &out)
+        renderField("AlarmType", alarm.alarm.goText, into: &out)
         out.writeLine("")
       }
     case .protobuf: out.write(response.encoded)
@@ -42,19 +42,19 @@ extension ResponsePrinter {
   func render(_ response: MemberListResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      for member in response.members { out.writeLine(cells(member).joined(separator: ", ")) }
+      for member in response.members { out.writeLine(tableCells(member).joined(separator: ", ")) }
     case .json: out.writeLine(goJSON: style.isHex ? response.hexJSON : response.goJSON)
     case .fields: renderFields(response, into: &out)
     case .table:
       let headings = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"]
-      out.write(TextTable.bordered(headings, response.members.map(cells)))
+      out.write(TextTable.renderWithBorders(headings, response.members.map(tableCells)))
     case .protobuf: out.write(response.encoded)
     }
   }
 
-  private func cells(_ member: Member) -> [String] {
+  private func tableCells(_ member: Member) -> [String] {
     [
-      GoText.hex(member.id), member.name.isEmpty ? "unstarted" : "started", member.name,
+      GoStringFormatting.hex(member.id), member.name.isEmpty ? "unstarted" : "started", member.name,
       member.peerURLs.joined(separator: ","), member.clientURLs.joined(separator: ","),
       "\(member.isLearner)",
     ]
@@ -63,11 +63,11 @@ extension ResponsePrinter {
   private func renderFields(_ response: MemberListResponse, into out: inout ByteBuffer) {
     renderHeader(response.header, into: &out)
     for member in response.members {
-      field("ID", member.id, into: &out)
-      field("Name", GoText.quoted(member.name), into: &out)
-      for url in member.peerURLs { field("PeerURL", GoText.quoted(url), into: &out) }
-      for url in member.clientURLs { field("ClientURL", GoText.quoted(url), into: &out) }
-      field("IsLearner", member.isLearner, into: &out)
+      renderField("ID", member.id, into: &out)
+      renderField("Name", GoStringFormatting.quoted(member.name), into: &out)
+      for url in member.peerURLs { renderField("PeerURL", GoStringFormatting.quoted(url), into: &out) }
+      for url in member.clientURLs { renderField("ClientURL", GoStringFormatting.quoted(url), into: &out) }
+      renderField("IsLearner", member.isLearner, into: &out)
       out.writeLine("")
     }
   }
@@ -79,7 +79,7 @@ extension ResponsePrinter {
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      for result in results { out.writeLine(cells(result).joined(separator: ", ")) }
+      for result in results { out.writeLine(tableCells(result).joined(separator: ", ")) }
     case .json:
       out.writeLine(
         goJSON: .array(
@@ -90,16 +90,16 @@ extension ResponsePrinter {
         "endpoint", "ID", "version", "db size", "is leader", "is learner", "raft term",
         "raft index", "raft applied index", "errors",
       ]
-      out.write(TextTable.bordered(headings, results.map(cells)))
+      out.write(TextTable.renderWithBorders(headings, results.map(tableCells)))
     case .protobuf: throw style.format.unsupported
     }
   }
 
-  private func cells(_ result: EndpointResponse<StatusResponse>) -> [String] {
+  private func tableCells(_ result: EndpointResponse<StatusResponse>) -> [String] {
     let status = result.response
     let member = status.header?.memberID ?? 0
     return [
-      result.endpoint, GoText.hex(member), status.version, GoText.humanized(status.dbSize),
+      result.endpoint, GoStringFormatting.hex(member), status.version, GoStringFormatting.humanReadableSize(status.dbSize),
       "\(status.leader == member)", "\(status.isLearner)", "\(status.raftTerm)",
       "\(status.raftIndex)", "\(status.raftAppliedIndex)", status.errors.joined(separator: ", "),
     ]
@@ -110,15 +110,15 @@ extension ResponsePrinter {
   ) {
     let status = result.response
     renderHeader(status.header, into: &out)
-    field("Version", GoText.quoted(status.version), into: &out)
-    field("DBSize", status.dbSize, into: &out)
-    field("Leader", status.leader, into: &out)
-    field("IsLearner", status.isLearner, into: &out)
-    field("RaftIndex", status.raftIndex, into: &out)
-    field("RaftTerm", status.raftTerm, into: &out)
-    field("RaftAppliedIndex", status.raftAppliedIndex, into: &out)
-    field("Errors", "[\(status.errors.joined(separator: " "))]", into: &out)
-    field("Endpoint", GoText.quoted(result.endpoint), into: &out)
+    renderField("Version", GoStringFormatting.quoted(status.version), into: &out)
+    renderField("DBSize", status.dbSize, into: &out)
+    renderField("Leader", status.leader, into: &out)
+    renderField("IsLearner", status.isLearner, into: &out)
+    renderField("RaftIndex", status.raftIndex, into: &out)
+    renderField("RaftTerm", status.raftTerm, into: &out)
+    renderField("RaftAppliedIndex", status.raftAppliedIndex, into: &out)
+    renderField("Errors", "[\(status.errors.joined(separator: " "))]", into: &out)
+    renderField("Endpoint", GoStringFormatting.quoted(result.endpoint), into: &out)
     out.writeLine("")
   }
 
@@ -135,13 +135,13 @@ extension ResponsePrinter {
     case .fields:
       for result in results {
         renderHeader(result.response.header, into: &out)
-        field("Endpoint", GoText.quoted(result.endpoint), into: &out)
-        field("Hash", result.response.hash, into: &out)
+        renderField("Endpoint", GoStringFormatting.quoted(result.endpoint), into: &out)
+        renderField("Hash", result.response.hash, into: &out)
         out.writeLine("")
       }
     case .table:
       let rows = results.map { [$0.endpoint, "\($0.response.hash)"] }
-      out.write(TextTable.bordered(["endpoint", "hash"], rows))
+      out.write(TextTable.renderWithBorders(["endpoint", "hash"], rows))
     case .protobuf: throw style.format.unsupported
     }
   }
@@ -155,17 +155,17 @@ extension ResponsePrinter {
     case .json: out.writeLine(goJSON: .array(health.map(\.goJSON)))
     case .fields:
       for entry in health {
-        field("Endpoint", GoText.quoted(entry.endpoint), into: &out)
-        field("Health", entry.error == nil, into: &out)
-        field("Took", entry.latency.goText, into: &out)
-        field("Error", entry.error ?? "", into: &out)
+        renderField("Endpoint", GoStringFormatting.quoted(entry.endpoint), into: &out)
+        renderField("Health", entry.error == nil, into: &out)
+        renderField("Took", entry.latency.goText, into: &out)
+        renderField("Error", entry.error ?? "", into: &out)
         out.writeLine("")
       }
     case .table:
       let rows = health.map {
         [$0.endpoint, "\($0.error == nil)", $0.latency.goText, $0.error ?? ""]
       }
-      out.write(TextTable.bordered(["endpoint", "health", "took", "error"], rows))
+      out.write(TextTable.renderWithBorders(["endpoint", "health", "took", "error"], rows))
     case .protobuf: throw style.format.unsupported
     }
   }
@@ -185,7 +185,7 @@ extension ResponsePrinter {
 
 extension EndpointHealth {
   fileprivate var goJSON: JSONValue {
-    var object = GoObject()
+    var object = GoJSONObjectBuilder()
     object.add("endpoint", .string(endpoint))
     object.add("health", .bool(error == nil))
     object.add("took", .string(latency.goText))

@@ -6,12 +6,12 @@ extension ResponsePrinter {
   func render(_ response: LeaseGrantResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      out.writeLine("lease \(GoText.hex16(response.id)) granted with TTL(\(response.ttl)s)")
+      out.writeLine("lease \(GoStringFormatting.paddedHex(response.id)) granted with TTL(\(response.ttl)s)")
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
-      field("ID", response.id, into: &out)
-      field("TTL", response.ttl, into: &out)
+      renderField("ID", response.id, into: &out)
+      renderField("TTL", response.ttl, into: &out)
     case .table, .protobuf: throw style.format.unsupported
     }
   }
@@ -20,7 +20,7 @@ extension ResponsePrinter {
     _ response: LeaseRevokeResponse, id: Int64, into out: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
-    case .simple: out.writeLine("lease \(GoText.hex16(id)) revoked")
+    case .simple: out.writeLine("lease \(GoStringFormatting.paddedHex(id)) revoked")
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields: renderHeader(response.header, into: &out)
     case .table, .protobuf: throw style.format.unsupported
@@ -36,10 +36,10 @@ extension ResponsePrinter {
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
-      field("ID", response.id, into: &out)
-      field("TTL", response.ttl, into: &out)
-      field("GrantedTTL", response.grantedTTL, into: &out)
-      for key in response.keys { field("Key", GoText.quoted(key), into: &out) }
+      renderField("ID", response.id, into: &out)
+      renderField("TTL", response.ttl, into: &out)
+      renderField("GrantedTTL", response.grantedTTL, into: &out)
+      for key in response.keys { renderField("Key", GoStringFormatting.quoted(key), into: &out) }
     case .table, .protobuf: throw style.format.unsupported
     }
   }
@@ -47,7 +47,7 @@ extension ResponsePrinter {
   private func renderSimple(
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) {
-    let name = "lease \(GoText.hex16(response.id))"
+    let name = "lease \(GoStringFormatting.paddedHex(response.id))"
     if response.grantedTTL == 0 && response.ttl == -1 {
       out.writeLine("\(name) already expired")
       return
@@ -68,11 +68,11 @@ extension ResponsePrinter {
     switch style.format {
     case .simple:
       out.writeLine("found \(response.leases.count) leases")
-      for lease in response.leases { out.writeLine(GoText.hex16(lease.id)) }
+      for lease in response.leases { out.writeLine(GoStringFormatting.paddedHex(lease.id)) }
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
-      for lease in response.leases { field("ID", lease.id, into: &out) }
+      for lease in response.leases { renderField("ID", lease.id, into: &out) }
     case .table, .protobuf: throw style.format.unsupported
     }
   }
@@ -82,12 +82,12 @@ extension ResponsePrinter {
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      out.writeLine("lease \(GoText.hex16(response.id)) keepalived with TTL(\(response.ttl))")
+      out.writeLine("lease \(GoStringFormatting.paddedHex(response.id)) keepalived with TTL(\(response.ttl))")
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
-      field("ID", response.id, into: &out)
-      field("TTL", response.ttl, into: &out)
+      renderField("ID", response.id, into: &out)
+      renderField("TTL", response.ttl, into: &out)
     case .table, .protobuf: throw style.format.unsupported
     }
   }

@@ -128,7 +128,7 @@ struct ResponsePrinter: Sendable {
     let isText = bytes.utf8?.unicodeScalars.allSatisfy {
       $0 == "\n" || $0 == "\t" || ($0.value >= 0x20 && !(0x7F...0x9F).contains($0.value))
     }
-    return isText == true ? bytes : Bytes(GoText.quoted(bytes))
+    return isText == true ? bytes : Bytes(GoStringFormatting.quoted(bytes))
   }
 }
 

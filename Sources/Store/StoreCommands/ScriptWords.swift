@@ -2,7 +2,7 @@ import Base
 
 /// Splits a line of a transaction or interactive watch into words, as etcdctl does. Double quotes
 /// allow escapes, single quotes do not, and unquoted words end at white space.
-enum ScriptWords {
+enum ScriptTokenizer {
   /// - Throws: if a double-quoted word contains an escape that is invalid in Go.
   static func split(_ line: String) throws(CommandFailure) -> [String] {
     var words: [String] = []
@@ -11,10 +11,10 @@ enum ScriptWords {
       if first == "\"" {
         var quoted = rest
         if let end = closingQuote(of: rest) {
-          guard let content = GoText.consumeQuoted(from: &quoted) else {
+          guard let content = GoStringFormatting.consumeQuoted(from: &quoted) else {
             throw CommandFailure(.invalidInput, "invalid syntax in \(rest[...end])")
           }
-          words.append(ArgumentText.text(content))
+          words.append(ArgumentEncoding.encode(content))
           rest = rest[rest.index(after: end)...]
           continue
         }

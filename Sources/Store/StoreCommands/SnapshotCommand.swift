@@ -14,10 +14,10 @@ extension StoreCommand {
     }
     let path = values.operands[0]
     // Use the most up-to-date member, because a partitioned one would send stale data.
-    let newest = try await session.statuses().max {
+    let newest = try await session.fetchEndpointStatuses().max {
       $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
     }
-    let client = try session.client(of: newest?.endpoint ?? "")
+    let client = try session.makeClient(of: newest?.endpoint ?? "")
     try await PartialBackupFile(for: path).save(from: client.backup())
     session.console.write(Bytes("Snapshot saved at \(path)\n"))
   }

@@ -39,16 +39,16 @@ public struct StoreCommand: Sendable {
 
   /// Moves flags from before the subcommand to after it, because etcdctl accepts both: `-w table
   /// endpoint --cluster status` becomes `endpoint status -w table --cluster`.
-  public static func subcommandFirst(_ arguments: [String]) -> [String] {
+  public static func movingFlagsAfterSubcommand(_ arguments: [String]) -> [String] {
     var shared = FlagSet(command: "store")
-    declareShared(&shared)
-    declareCluster(&shared)
+    declareSharedFlags(&shared)
+    declareClusterFlag(&shared)
     var leading: [String] = []
     var rest = arguments[...]
     func nextWord() -> String? {
       while let flag = rest.first, flag.hasPrefix("-"), !["--", "--help", "-h"].contains(flag) {
         leading.append(rest.removeFirst())
-        let needsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
+        let needsValue = !flag.contains(byte: "=") && !shared.isBooleanFlag(flag)
         if needsValue, let value = rest.popFirst() { leading.append(value) }
       }
       return rest.popFirst()
@@ -59,7 +59,7 @@ public struct StoreCommand: Sendable {
     return [first] + (second.map { [$0] } ?? []) + leading + rest
   }
 
-  private static func declareShared(_ flags: inout FlagSet) {
+  private static func declareSharedFlags(_ flags: inout FlagSet) {
     ClientConfiguration.declareFlags(&flags)
     ClientConfiguration.declareSubcommandFlags(&flags)
     flags.declare(
@@ -78,13 +78,13 @@ public struct StoreCommand: Sendable {
       command: "keelson store " + path.joined(separator: " "), operands: operands,
       environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
     declare(&flags)
-    Self.declareShared(&flags)
+    Self.declareSharedFlags(&flags)
     return flags
   }
 
   /// Runs the subcommand and returns etcdctl's exit code.
   public func run(_ arguments: [String], _ console: CommandConsole) async -> Int32 {
-    let (ownArguments, program) = takesProgram ? Self.split(arguments) : (arguments, [])
+    let (ownArguments, program) = takesProgram ? Self.splitAtDoubleDash(arguments) : (arguments, [])
     if ownArguments.contains("--help") || ownArguments.contains("-h") {
       console.write(Bytes(summary + "\n\n" + flags.usage))
       return 0
@@ -120,7 +120,7 @@ public struct StoreCommand: Sendable {
     }
   }
 
-  private static func split(_ arguments: [String]) -> (own: [String], program: [String]) {
+  private static func splitAtDoubleDash(_ arguments: [String]) -> (own: [String], program: [String]) {
     guard let index = arguments.firstIndex(of: "--") else { return (arguments, []) }
     return (Array(arguments[..<index]), Array(arguments[(index + 1)...]))
   }
@@ -145,25 +145,25 @@ struct CommandSession: Sendable {
     style.isTerminal = values.isGiven("pretty") ? values.boolean("pretty") : console.isTerminal
     style.decodeRecord = console.decodeRecord
     printer = ResponsePrinter(style)
-    let discovered = try ServiceDiscovery(values)?.endpoints(console)
+    let discovered = try ServiceDiscovery(values)?.discoverEndpoints(console)
     var configuration = try ClientConfiguration(
-      values, discovered: discovered, host: LocalStore.Host(console))
+      values, discovered: discovered, host: LocalStoreFinder.HostEnvironment(console))
     if let notice = configuration.notice { console.writeError(Bytes(notice + "\n")) }
     try configuration.applySubcommandFlags(values, console)
     self.configuration = configuration
   }
 
-  func client() throws(CommandFailure) -> StoreClient {
-    try client(configuration)
+  func makeClient() throws(CommandFailure) -> StoreClient {
+    try makeClient(configuration)
   }
 
-  func client(of endpoint: String) throws(CommandFailure) -> StoreClient {
+  func makeClient(of endpoint: String) throws(CommandFailure) -> StoreClient {
     var single = configuration
     single.endpoints = [endpoint]
-    return try client(single)
+    return try makeClient(single)
   }
 
-  func client(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
+  func makeClient(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
     do {
       return try console.connect(configuration)
     } catch {
@@ -172,11 +172,11 @@ struct CommandSession: Sendable {
   }
 
   /// Runs `body` with a client, and converts a `StoreError` to a `CommandFailure`.
-  func call<Response>(
+  func withClient<Response>(
     failingWith code: CommandFailure.Code? = nil,
     _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
-    let client = try client()
+    let client = try makeClient()
     do {
       return try await body(client)
     } catch {
@@ -186,7 +186,7 @@ struct CommandSession: Sendable {
   }
 
   /// Writes the output of `build` to standard output.
-  func emit(
+  func writeOutput(
     _ build: (inout ByteBuffer) throws(CommandFailure) -> Void
   ) throws(CommandFailure) {
     var out = ByteBuffer()
@@ -209,7 +209,7 @@ extension FlagValues {
 
 extension FlagSet {
   /// Returns whether `argument`, such as `--hex`, is a flag that needs no value.
-  fileprivate func isBoolean(_ argument: String) -> Bool {
+  fileprivate func isBooleanFlag(_ argument: String) -> Bool {
     (try? parse([argument])) != nil
   }
 }

@@ -60,34 +60,34 @@ extension Compare {
     guard let parenthesis = line.firstIndex(of: "(") else { throw malformed("") }
     let target = String(line[..<parenthesis])
     var rest = line[line.index(after: parenthesis)...]
-    let key = GoText.consumeQuoted(from: &rest) ?? Bytes()
+    let key = GoStringFormatting.consumeQuoted(from: &rest) ?? Bytes()
     let hasKey = rest.popFirst() == ")"
     rest = rest.drop(while: \.isWhitespace)
     let sign = rest.prefix { !$0.isWhitespace }
     rest = rest.dropFirst(sign.count).drop(while: \.isWhitespace)
-    guard hasKey, !sign.isEmpty, let value = GoText.consumeQuoted(from: &rest) else {
-      throw malformed("; got \(target)(\(GoText.quoted(key))) \(sign) \"\"")
+    guard hasKey, !sign.isEmpty, let value = GoStringFormatting.consumeQuoted(from: &rest) else {
+      throw malformed("; got \(target)(\(GoStringFormatting.quoted(key))) \(sign) \"\"")
     }
     guard let result = CompareResult(script: String(sign)) else {
       throw malformed(" (unknown operator \(sign))")
     }
     self.init(result: result, key: key)
     switch target {
-    case "ver", "version": set(.version, .version(try number(value, 10, in: line)))
-    case "c", "create": set(.create, .createRevision(try number(value, 10, in: line)))
-    case "m", "mod": set(.mod, .modRevision(try number(value, 10, in: line)))
-    case "val", "value": set(.value, .value(value))
-    case "lease": set(.lease, .lease(try number(value, 16, in: line)))
+    case "ver", "version": setTarget(.version, .version(try parseInteger(value, 10, in: line)))
+    case "c", "create": setTarget(.create, .createRevision(try parseInteger(value, 10, in: line)))
+    case "m", "mod": setTarget(.mod, .modRevision(try parseInteger(value, 10, in: line)))
+    case "val", "value": setTarget(.value, .value(value))
+    case "lease": setTarget(.lease, .lease(try parseInteger(value, 16, in: line)))
     default: throw malformed(" (unknown target \(target))")
     }
   }
 
-  private mutating func set(_ target: CompareTarget, _ union: TargetUnion) {
+  private mutating func setTarget(_ target: CompareTarget, _ union: TargetUnion) {
     self.target = target
     targetUnion = union
   }
 
-  private func number(_ text: Bytes, _ radix: Int, in line: String) throws(CommandFailure) -> Int64
+  private func parseInteger(_ text: Bytes, _ radix: Int, in line: String) throws(CommandFailure) -> Int64
   {
     guard let number = Int64(text.text, radix: radix) else {
       throw CommandFailure(.invalidInput, "invalid txn compare request: \(line)")
@@ -111,12 +111,12 @@ extension Compare.CompareResult {
 extension RequestOp {
   /// Parses a `get`, `put` or `del` line, which accepts the flags of that command.
   init(script line: String) throws(CommandFailure) {
-    let words = try ScriptWords.split(line)
+    let words = try ScriptTokenizer.split(line)
     guard words.count >= 2 else {
       throw CommandFailure(.invalidInput, "invalid txn compare request: \(line)")
     }
     let arguments = Array(words.dropFirst())
-    func parse(_ flags: FlagSet) throws(CommandFailure) -> FlagValues {
+    func parseArguments(_ flags: FlagSet) throws(CommandFailure) -> FlagValues {
       do {
         return try flags.parse(arguments)
       } catch {
@@ -126,10 +126,10 @@ extension RequestOp {
     }
     self.init()
     switch words[0] {
-    case "get": request = .range(try KeyArguments.range(parse(KeyArguments.getFlags)).request)
+    case "get": request = .range(try KeyCommandArguments.parseGetOptions(parseArguments(KeyCommandArguments.getFlags)).request)
     case "put":
-      request = .put(try KeyArguments.put(parse(KeyArguments.putFlags)) { () in nil })
-    case "del": request = .deleteRange(try KeyArguments.delete(parse(KeyArguments.deleteFlags)))
+      request = .put(try KeyCommandArguments.makePutRequest(parseArguments(KeyCommandArguments.putFlags)) { () in nil })
+    case "del": request = .deleteRange(try KeyCommandArguments.makeDeleteRequest(parseArguments(KeyCommandArguments.deleteFlags)))
     default: throw CommandFailure(.invalidInput, "invalid txn request: \(line)")
     }
   }

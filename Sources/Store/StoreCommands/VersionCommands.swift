@@ -10,17 +10,17 @@ extension StoreCommand {
   }
 
   static let downgradeCommands: [StoreCommand] = [
-    downgrade(
+    makeDowngradeCommand(
       "validate", .validate,
       summary: "Check if an etcd cluster can be downgraded (a Keelson store cannot)."),
-    downgrade(
+    makeDowngradeCommand(
       "enable", .enable, summary: "Start downgrading an etcd cluster (fails on a Keelson store)."),
-    downgrade(
+    makeDowngradeCommand(
       "cancel", .cancel,
       summary: "Cancel the downgrade of an etcd cluster (fails on a Keelson store)."),
   ]
 
-  private static func downgrade(
+  private static func makeDowngradeCommand(
     _ verb: String, _ action: DowngradeRequest.DowngradeAction, summary: String
   ) -> StoreCommand {
     StoreCommand(
@@ -34,14 +34,14 @@ extension StoreCommand {
         }
         try values.requireOperands(1, "too many arguments")
       }
-      try session.checkFormat()
-      let response = try await session.call { (client) async throws(StoreError) in
+      try session.rejectTableFormat()
+      let response = try await session.withClient { (client) async throws(StoreError) in
         try await client.downgrade(request)
       }
-      var output = ResponseOutput(
+      var output = FormattedResponse(
         response, response.header, "Downgrade \(verb) success, cluster version \(response.version)")
       output.json.add("version", nonempty: response.version)
-      output.fields = [("Version", GoText.quoted(response.version))]
+      output.fields = [("Version", GoStringFormatting.quoted(response.version))]
       try session.show(output)
     }
   }

@@ -8,7 +8,7 @@ struct WatchArguments: Hashable, Sendable {
   var program: [String]
   var showsProgress: Bool
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "interactive", letter: "i", .boolean, help: "read watch requests from standard input")
     flags.declare("prefix", .boolean, help: "watch all keys with this prefix")
@@ -31,14 +31,14 @@ struct WatchArguments: Hashable, Sendable {
     guard let first = operands.first, operands.count <= 2 else {
       throw CommandFailure(.badArguments, "bad number of arguments")
     }
-    let key = ArgumentText.bytes(first)
+    let key = ArgumentEncoding.decode(first)
     if values.boolean("prefix") {
       if operands.count > 1 {
         throw CommandFailure(.badArguments, "`range_end` and `--prefix` are mutually exclusive")
       }
       request = WatchCreateRequest(prefix: key)
     } else {
-      let end = operands.count > 1 ? ArgumentText.bytes(operands[1]) : Bytes()
+      let end = operands.count > 1 ? ArgumentEncoding.decode(operands[1]) : Bytes()
       request = WatchCreateRequest(key: key, rangeEnd: end)
     }
     request.startRevision = values.integer("rev")
@@ -53,10 +53,10 @@ extension StoreCommand {
   static let watch = StoreCommand(
     "watch", operands: "[key or prefix] [range_end] [-- program arguments...]", takesProgram: true,
     summary: "Watch keys or prefixes and print each change.",
-    flags: WatchArguments.declare
+    flags: WatchArguments.declareFlags
   ) { (values, session) async throws(CommandFailure) in
     if session.printer.style.format == .table { throw session.printer.style.format.unsupported }
-    let client = try session.client()
+    let client = try session.makeClient()
     if values.boolean("interactive") {
       try await session.watchInteractively(client)
     } else {
@@ -64,14 +64,14 @@ extension StoreCommand {
         values, program: session.program, environment: session.console.environment)
       // Progress notifications let an idle watch resume after a compaction or a member failure.
       arguments.request.progressNotify = true
-      try await session.follow(client.watch(arguments.request), arguments)
+      try await session.printEvents(client.watch(arguments.request), arguments)
     }
   }
 }
 
 extension CommandSession {
   /// Prints events until the watch ends or the per-event program fails.
-  fileprivate func follow(
+  fileprivate func printEvents(
     _ watch: StoreWatch, _ arguments: WatchArguments
   ) async throws(CommandFailure) {
     var batches = watch.makeAsyncIterator()
@@ -80,7 +80,7 @@ extension CommandSession {
       do {
         next = try await batches.next()
       } catch {
-        return try end(with: error)
+        return try reportWatchEnd(with: error)
       }
       guard let batch = next else { return }
       if batch.isProgress && !arguments.showsProgress { continue }
@@ -94,7 +94,7 @@ extension CommandSession {
   }
 
   private func show(_ batch: WatchBatch) throws(CommandFailure) {
-    try emit { (out) throws(CommandFailure) in
+    try writeOutput { (out) throws(CommandFailure) in
       if batch.isProgress { out.writeLine("progress notify: \(batch.header.revision)") }
       try printer.render(batch, into: &out)
     }
@@ -107,20 +107,20 @@ extension CommandSession {
         program,
         [
           "ETCD_WATCH_REVISION=\(batch.header.revision)",
-          "ETCD_WATCH_EVENT_TYPE=\(GoText.quoted(event.type.goText))",
-          "ETCD_WATCH_KEY=\(GoText.quoted(event.kv?.key ?? Bytes()))",
-          "ETCD_WATCH_VALUE=\(GoText.quoted(event.kv?.value ?? Bytes()))",
+          "ETCD_WATCH_EVENT_TYPE=\(GoStringFormatting.quoted(event.type.goText))",
+          "ETCD_WATCH_KEY=\(GoStringFormatting.quoted(event.kv?.key ?? Bytes()))",
+          "ETCD_WATCH_VALUE=\(GoStringFormatting.quoted(event.kv?.value ?? Bytes()))",
         ])
     }
   }
 
   /// Reports why the store ended the watch, as etcdctl does.
-  private func end(with error: StoreError) throws(CommandFailure) {
+  private func reportWatchEnd(with error: StoreError) throws(CommandFailure) {
     switch error {
     case .compacted(let oldest):
       console.writeError(Bytes("watch was canceled (\(error))\n"))
       if printer.style.format == .json {
-        try emit { (out) throws(CommandFailure) in
+        try writeOutput { (out) throws(CommandFailure) in
           out.writeLine(
             goJSON: watchJSON(
               header: ResponseHeader(), events: [], compactRevision: oldest, isCanceled: true))
@@ -145,13 +145,13 @@ extension CommandSession {
       var watches: [StoreWatch] = []
       for await line in console.lines() {
         do throws(CommandFailure) {
-          switch try interpret(line) {
+          switch try parseWatchLine(line) {
           case .watch(var arguments):
             // Print the notifications that `progress` requests.
             arguments.showsProgress = true
             let watch = client.watch(arguments.request)
             watches.append(watch)
-            group.addTask { await outcome(of: watch, arguments) }
+            group.addTask { await printEventsReturningFailure(of: watch, arguments) }
           case .progress: for watch in watches { watch.requestProgress() }
           case .invalid(let reason): console.writeError(Bytes("Invalid command\(reason)\n"))
           }
@@ -166,9 +166,9 @@ extension CommandSession {
     if let failure { throw failure }
   }
 
-  private func outcome(of watch: StoreWatch, _ arguments: WatchArguments) async -> CommandFailure? {
+  private func printEventsReturningFailure(of watch: StoreWatch, _ arguments: WatchArguments) async -> CommandFailure? {
     do throws(CommandFailure) {
-      try await follow(watch, arguments)
+      try await printEvents(watch, arguments)
       return nil
     } catch {
       console.writeError(Bytes(error.text))
@@ -176,14 +176,14 @@ extension CommandSession {
     }
   }
 
-  private enum Line {
+  private enum InteractiveWatchCommand {
     case watch(WatchArguments)
     case progress
     case invalid(String)
   }
 
-  private func interpret(_ line: String) throws(CommandFailure) -> Line {
-    var words = try ScriptWords.split(line)
+  private func parseWatchLine(_ line: String) throws(CommandFailure) -> InteractiveWatchCommand {
+    var words = try ScriptTokenizer.split(line)
     guard !words.isEmpty else { return .invalid(": \(line) (watch and progress supported)") }
     switch words.removeFirst() {
     case "progress": return .progress
@@ -191,7 +191,7 @@ extension CommandSession {
       if words.isEmpty { return .invalid(" \(line) (command type or key is not provided)") }
       let dashes = words.firstIndex(of: "--") ?? words.count
       var flags = FlagSet(command: "watch")
-      WatchArguments.declare(&flags)
+      WatchArguments.declareFlags(&flags)
       let values: FlagValues
       do {
         values = try flags.parse(Array(words[..<dashes]))

@@ -13,13 +13,13 @@ final class AppliedMarkFile {
   private static let sharedMemoryDirectory = "/dev/shm"
 
   /// The mark that the previous process left.
-  let previous: AppliedMark?
+  let previous: AppliedEntryMark?
   private let directory: String
   private let logger: Logger
   /// Opened at the first write, when the directory is certain to belong to a member. Nil if tmpfs
   /// is unavailable, in which case a restart after a kill must wait for a leader.
-  private lazy var page = openPage()
-  private var last: AppliedMark?
+  private lazy var page = openSharedMemoryPage()
+  private var last: AppliedEntryMark?
   /// The slot for the next mark. The other slot holds the latest one.
   private var slot = 0
 
@@ -30,8 +30,8 @@ final class AppliedMarkFile {
     self.logger = logger
     let shutdownPath = dataDirectory + "/applied"
     let fromDisk = Files.exists(shutdownPath) ? try Files.read(shutdownPath) : Bytes()
-    let fromMemory = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
-    previous = AppliedMark.latest(in: Bytes(fromMemory.array + fromDisk.array))
+    let fromMemory = Self.sharedMemoryPath(of: dataDirectory).map(Self.contents) ?? Bytes()
+    previous = AppliedEntryMark.latest(in: Bytes(fromMemory.array + fromDisk.array))
     if let previous { write(previous) }
     // Delete the file, because it becomes stale as soon as this process applies an entry.
     if !fromDisk.isEmpty {
@@ -43,7 +43,7 @@ final class AppliedMarkFile {
   /// Returns the path of the tmpfs file, or nil if the directory has no member yet. The name
   /// includes the directory's inode and the member's creation time, because the mark of another
   /// member, a copy or a predecessor would declare uncommitted entries committed.
-  static func pageFile(of directory: String) -> String? {
+  static func sharedMemoryPath(of directory: String) -> String? {
     do {
       let (directoryStatus, member) = (
         try Files.status(directory), try Files.status(directory + "/member")
@@ -66,10 +66,10 @@ final class AppliedMarkFile {
     return status.kind == .file && status.owner == Machine.userID
   }
 
-  private func openPage() -> SharedPage? {
-    let count = AppliedMark.slots * AppliedMark.slotBytes
+  private func openSharedMemoryPage() -> SharedPage? {
+    let count = AppliedEntryMark.slots * AppliedEntryMark.slotBytes
     do {
-      guard let path = Self.pageFile(of: directory) else { throw Errno.notFound }
+      guard let path = Self.sharedMemoryPath(of: directory) else { throw Errno.notFound }
       if !Files.exists(path) {
         let options: OpenOptions = [.write, .create, .exclusive]
         try Files.open(path, options).write(Bytes([UInt8](repeating: 0, count: count)))
@@ -85,9 +85,9 @@ final class AppliedMarkFile {
     }
   }
 
-  func write(_ mark: AppliedMark) {
+  func write(_ mark: AppliedEntryMark) {
     last = mark
-    page?.write(mark.encoded, at: slot * AppliedMark.slotBytes)
+    page?.write(mark.encoded, at: slot * AppliedEntryMark.slotBytes)
     slot = 1 - slot
   }
 
@@ -95,6 +95,6 @@ final class AppliedMarkFile {
   func saveToDisk() throws(Errno) {
     guard let last else { return }
     try Files.replace(shutdownFile, with: last.encoded)
-    if page != nil, let path = Self.pageFile(of: directory) { try Files.remove(path) }
+    if page != nil, let path = Self.sharedMemoryPath(of: directory) { try Files.remove(path) }
   }
 }

@@ -9,7 +9,7 @@ public import StoreServerCore
 /// response.
 public struct CallTable: Sendable {
   private struct Call {
-    let method: Method
+    let method: RPCMethod
     let identity: ClientIdentity?
     var hasMessage = false
   }
@@ -28,8 +28,8 @@ public struct CallTable: Sendable {
 
   // MARK: - Client events
 
-  public mutating func opened(
-    _ origin: RequestOrigin, _ method: Method, identity: ClientIdentity?
+  public mutating func recordOpened(
+    _ origin: RequestOrigin, _ method: RPCMethod, identity: ClientIdentity?
   ) {
     let replaced = calls.updateValue(Call(method: method, identity: identity), forKey: origin)
     precondition(replaced == nil, "a stream carries one call")
@@ -37,7 +37,7 @@ public struct CallTable: Sendable {
 
   /// Returns the core's event for a request message, or nil if the call has ended. Throws if a
   /// unary call receives a second message.
-  public mutating func received(
+  public mutating func handleMessage(
     _ body: Bytes, on origin: RequestOrigin
   ) throws(EtcdStatus) -> ClientEvent? {
     guard let index = calls.index(forKey: origin) else { return nil }
@@ -50,7 +50,7 @@ public struct CallTable: Sendable {
   }
 
   /// Handles the end of the client's messages. Throws if a unary call has received no request.
-  public func halfClosed(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
+  public func handleHalfClose(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
     guard let call = calls[origin] else { return nil }
     if call.method.isStream { return .halfClosed(origin, call.method) }
     guard call.hasMessage else { throw .noMessage }
@@ -59,16 +59,16 @@ public struct CallTable: Sendable {
 
   /// Removes a call that the core did not end, because the client left or the server rejected it.
   /// The core must then be sent `.closed`. Returns nil if the call had already ended.
-  public mutating func closed(_ origin: RequestOrigin) -> Method? {
+  public mutating func removeAbortedCall(_ origin: RequestOrigin) -> RPCMethod? {
     calls.removeValue(forKey: origin)?.method
   }
 
   // MARK: - Core events
 
-  public func method(of origin: RequestOrigin) -> Method? { calls[origin]?.method }
+  public func method(of origin: RequestOrigin) -> RPCMethod? { calls[origin]?.method }
 
   /// Removes a call that the core has ended. Returns nil if it had already ended.
-  public mutating func ended(_ origin: RequestOrigin) -> Method? {
+  public mutating func removeCompletedCall(_ origin: RequestOrigin) -> RPCMethod? {
     calls.removeValue(forKey: origin)?.method
   }
 }
@@ -81,7 +81,7 @@ extension EtcdStatus {
     code: 13, text: "grpc: the call ended without a request message")
 
   /// Returns grpc-go's error for a message that exceeds etcd's size limit.
-  static func tooLong(byteCount: Int) -> EtcdStatus {
+  static func messageTooLarge(byteCount: Int) -> EtcdStatus {
     EtcdStatus(
       code: 8, text: "grpc: trying to send message larger than max (\(byteCount) vs. \(Int32.max))")
   }

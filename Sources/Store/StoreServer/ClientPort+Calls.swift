@@ -20,24 +20,24 @@ extension ClientPort {
   /// Opens a call and determines the caller's identity. Throws the status of a rejected call.
   ///
   /// `metadata` has gRPC's names: the gateway removes the prefix `Grpc-Metadata-` from its headers.
-  func open(
-    _ method: Method, on origin: RequestOrigin, from peer: HTTPPeer, metadata: HeaderFields
+  func openCall(
+    _ method: RPCMethod, on origin: RequestOrigin, from peer: HTTPPeer, metadata: HeaderFields
   ) throws(EtcdStatus) {
     owner?.metrics.recordRequest(method, version: metadata[Self.clientVersion])
-    if redirects(method) { throw Stall.ownDisk.status }
+    if shouldRedirect(method) { throw StallReason.ownDisk.status }
     if metadata[Self.hasLeader] == Self.trueValue {
-      guard let owner, owner.hasLeader || expectsLeader(owner) else { throw .noLeader }
+      guard let owner, owner.hasLeader || expectsLeaderSoon(owner) else { throw .noLeader }
       if method.isLongLived { streamsRequiringLeader.insert(origin) }
     }
     let identity = addingUser(of: metadata, to: identity(of: peer, on: origin))
-    calls.opened(origin, method, identity: identity)
+    calls.recordOpened(origin, method, identity: identity)
     owner?.metrics.recordCallStart(method)
   }
 
   /// Whether an election is likely to end soon. Clients treat "no leader" as final, and etcd does
   /// not send it then: its followers notice a dead leader only after an election timeout, and it
   /// opens its port only once it has a leader.
-  private func expectsLeader(_ owner: StoreServer) -> Bool {
+  private func expectsLeaderSoon(_ owner: StoreServer) -> Bool {
     let electionTicks = owner.configuration.electionTicks
     guard !owner.stats.isCatchingUp else { return ticksWithoutLeader < 3 * electionTicks }
     return ticksWithoutLeader < electionTicks && owner.isConnectedToQuorum
@@ -45,48 +45,48 @@ extension ClientPort {
 
   /// Whether a call must go to another member. Calls that diagnose or repair the cluster are
   /// exempt.
-  func redirects(_ method: Method) -> Bool {
+  func shouldRedirect(_ method: RPCMethod) -> Bool {
     redirectsClients && ![.status, .memberList, .authenticate, .moveLeader].contains(method)
   }
 
   /// Rejects new calls and ends the open streams while the member's own disk is not responding.
-  func stallChanged(_ stall: Stall?) {
+  func handleStallChange(_ stall: StallReason?) {
     redirectsClients = stall == .ownDisk
     guard redirectsClients else { return }
-    for origin in calls.openStreams { reject(origin, Stall.ownDisk.status) }
+    for origin in calls.openStreams { rejectCall(origin, StallReason.ownDisk.status) }
   }
 
   /// Passes a request message of an open call to the core.
   func receive(_ message: Bytes, on origin: RequestOrigin) {
     do throws(EtcdStatus) {
-      guard let event = try calls.received(message, on: origin) else { return }
+      guard let event = try calls.handleMessage(message, on: origin) else { return }
       if case .request(_, let method, _, _) = event {
-        owner?.metrics.receivedMessage(method)
+        owner?.metrics.recordReceivedMessage(method)
         if isLearner, !Self.isAllowedOnLearner(method, message) { throw .notSupportedForLearner }
       }
       owner?.handle(event)
     } catch {
-      reject(origin, error)
+      rejectCall(origin, error)
     }
   }
 
-  private static func isAllowedOnLearner(_ method: Method, _ message: Bytes) -> Bool {
+  private static func isAllowedOnLearner(_ method: RPCMethod, _ message: Bytes) -> Bool {
     guard method == .range || method == .rangeStream else {
       return [.status, .memberList, .snapshot].contains(method)
     }
     return (try? RangeRequest(decoding: message).serializable) ?? false
   }
 
-  func halfClose(_ origin: RequestOrigin) {
+  func handleHalfClose(_ origin: RequestOrigin) {
     do throws(EtcdStatus) {
-      if let event = try calls.halfClosed(origin) { owner?.handle(event) }
+      if let event = try calls.handleHalfClose(origin) { owner?.handle(event) }
     } catch {
-      reject(origin, error)
+      rejectCall(origin, error)
     }
   }
 
   /// Notifies the core that a congested call is writable again.
-  func resume(_ origin: RequestOrigin) {
+  func resumeCall(_ origin: RequestOrigin) {
     // Wait for the next loop iteration. Otherwise a fast reader of a watch that is catching up
     // would make each step cause another one, and starve other clients.
     loop.submitLocally { [weak self] in
@@ -98,19 +98,19 @@ extension ClientPort {
   // MARK: - Ending calls
 
   /// Ends a call that the client has cancelled or whose connection is closed.
-  func cancel(_ origin: RequestOrigin) {
-    close(origin, code: 1)
+  func cancelCall(_ origin: RequestOrigin) {
+    closeCall(origin, code: 1)
     _ = removeGatewayCall(origin)
   }
 
-  func reject(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    close(origin, code: status.code)
+  func rejectCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
+    closeCall(origin, code: status.code)
     sendStatus(status, to: origin)
   }
 
-  private func close(_ origin: RequestOrigin, code: UInt32) {
+  private func closeCall(_ origin: RequestOrigin, code: UInt32) {
     streamsRequiringLeader.remove(origin)
-    guard let method = calls.closed(origin) else { return }
+    guard let method = calls.removeAbortedCall(origin) else { return }
     checksums.finish(origin)
     owner?.metrics.recordCallEnd(method, code: code)
     owner?.handle(.closed(origin))
@@ -118,14 +118,14 @@ extension ClientPort {
 
   /// Called once per tick. After three election timeouts without a leader, the streams that need
   /// one end, so that their clients move to a member that is not partitioned.
-  func checkLeader(_ leader: NodeID?, electionTicks: Int) {
+  func trackLeaderAvailability(_ leader: NodeID?, electionTicks: Int) {
     pollHealthWatches(everyTicks: electionTicks)
     ticksWithoutLeader = leader == nil ? ticksWithoutLeader + 1 : 0
     guard ticksWithoutLeader >= 3 * electionTicks, !streamsRequiringLeader.isEmpty else { return }
     let streams = streamsRequiringLeader.sorted {
       ($0.connection, $0.stream) < ($1.connection, $1.stream)
     }
-    for origin in streams { reject(origin, .noLeader) }
+    for origin in streams { rejectCall(origin, .noLeader) }
   }
 
   // MARK: - Identities
@@ -145,7 +145,7 @@ extension ClientPort {
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
     // No certificate may impersonate the store's own identity, which needs no user.
-    if namesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
+    if certificateNamesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
     identities[certificate] = newIdentity
     return newIdentity
   }

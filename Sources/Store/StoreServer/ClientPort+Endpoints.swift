@@ -6,24 +6,24 @@ import Transport
 /// The HTTP endpoints for health, version and metrics.
 extension ClientPort {
   /// Serves a request on the client port or the metrics port. `cors` is added to the response.
-  func serveEndpoint(_ request: HTTPRequest, cors: HeaderFields, on stream: HTTPStreamID) {
+  func serveHTTPEndpoint(_ request: HTTPRequest, cors: HeaderFields, on stream: HTTPStreamID) {
     let path = request.path.text
     let health = HealthRequest(path: path, query: request.query.text)
     func respond(_ status: UInt16, _ type: String, _ body: String, fields: HeaderFields = cors) {
-      send(PlainResponse(status: status, contentType: type, body: body), fields, on: stream)
+      send(PlainHTTPResponse(status: status, contentType: type, body: body), fields, on: stream)
     }
     guard health != nil || path == "/version" || path == "/metrics" else {
-      return respond(404, PlainResponse.text, "404 page not found\n")
+      return respond(404, PlainHTTPResponse.text, "404 page not found\n")
     }
     guard request.method == "GET" else {
       var fields = cors
       fields.append("allow", "GET")
-      return respond(405, PlainResponse.text, "Method Not Allowed\n", fields: fields)
+      return respond(405, PlainHTTPResponse.text, "Method Not Allowed\n", fields: fields)
     }
     guard let owner else { return }
     if let health {
       let type = path.hasPrefix(bytes: "/livez") ? "livez" : "readyz"
-      return probe(.http(stream, cors: cors, type: type), health)
+      return startHealthProbe(.http(stream, cors: cors, type: type), health)
     }
     guard path == "/version" else {
       return respond(200, "text/plain; version=0.0.4; charset=utf-8", owner.metricsPage)
@@ -31,11 +31,11 @@ extension ClientPort {
     let version = owner.version
     let cluster = version.split(byte: ".").prefix(2).joined(separator: ".") + ".0"
     respond(
-      200, PlainResponse.json,
+      200, PlainHTTPResponse.json,
       "{\"etcdserver\":\"\(version)\",\"etcdcluster\":\"\(cluster)\",\"storage\":\"\(cluster)\"}")
   }
 
-  func send(_ response: PlainResponse, _ fields: HeaderFields, on stream: HTTPStreamID) {
+  func send(_ response: PlainHTTPResponse, _ fields: HeaderFields, on stream: HTTPStreamID) {
     var fields = fields
     fields.append(FieldName.contentType, Bytes(response.contentType))
     server(of: stream)?.respond(
@@ -53,6 +53,6 @@ extension ClientPort {
       Add the host name to --host-whitelist, or connect with TLS.
 
       """
-    send(PlainResponse(status: 421, contentType: PlainResponse.text, body: body), [:], on: stream)
+    send(PlainHTTPResponse(status: 421, contentType: PlainHTTPResponse.text, body: body), [:], on: stream)
   }
 }

@@ -15,7 +15,7 @@ extension ClientPort {
 
   func checkHealth(_ message: Bytes, on stream: HTTPStreamID) {
     guard let isKnown = isKnownService(in: message, on: stream) else { return }
-    if isKnown { return probe(.call(stream), Self.grpcCheck) }
+    if isKnown { return startHealthProbe(.call(stream), Self.grpcCheck) }
     server?.sendStatus(GRPCStatus(.notFound, "unknown service"), on: stream)
   }
 
@@ -28,17 +28,17 @@ extension ClientPort {
     guard let isKnown = isKnownService(in: message, on: stream) else { return }
     healthWatches.add(stream, isKnownService: isKnown)
     if !isKnown { return send(.serviceUnknown, to: [stream]) }
-    if healthWatches.beginProbe() { probe(.watches, Self.grpcCheck) }
+    if healthWatches.beginProbe() { startHealthProbe(.watches, Self.grpcCheck) }
   }
 
   /// Called once per tick. Repeats the check while there are watches.
   func pollHealthWatches(everyTicks ticks: Int) {
-    if healthWatches.tick(period: ticks) { probe(.watches, Self.grpcCheck) }
+    if healthWatches.tick(period: ticks) { startHealthProbe(.watches, Self.grpcCheck) }
   }
 
   /// Reports NOT_SERVING and ends the watches, which would otherwise delay the shutdown.
   func endHealthWatches() {
-    send(.notServing, to: healthWatches.update(.notServing))
+    send(.notServing, to: healthWatches.recordProbeResult(.notServing))
     for stream in healthWatches.removeAll() {
       server?.sendStatus(GRPCStatus(.stopped), on: stream)
     }
@@ -63,22 +63,22 @@ extension ClientPort {
 
   // MARK: - Probes
 
-  func probe(_ requester: HealthProbeTracker.Requester, _ health: HealthRequest) {
-    let (probeID, requests) = probes.begin(requester, health, isStalled: owner?.stats.stall != nil)
+  func startHealthProbe(_ requester: HealthProbeTracker.Requester, _ health: HealthRequest) {
+    let (probeID, requests) = probes.beginProbe(requester, health, isStalled: owner?.stats.stall != nil)
     if requests.isEmpty { return respondToProbe(probeID) }
     for (origin, body) in requests {
-      calls.opened(origin, .range, identity: HealthProbeTracker.identity)
+      calls.recordOpened(origin, .range, identity: HealthProbeTracker.identity)
       owner?.handle(.request(origin, .range, HealthProbeTracker.identity, body: body))
     }
   }
 
   func handleProbeRead(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    _ = calls.ended(origin)
+    _ = calls.removeCompletedCall(origin)
     if let probeID = probes.completeRead(origin, status) { respondToProbe(probeID) }
   }
 
   private func respondToProbe(_ probeID: UInt32) {
-    guard let owner, let probe = probes.remove(probeID) else { return }
+    guard let owner, let probe = probes.removeProbe(probeID) else { return }
     let stats = owner.stats
     let findings = HealthCheckInputs(
       alarms: stats.alarms.map(\.alarm), hasLeader: stats.leader != nil,
@@ -92,13 +92,13 @@ extension ClientPort {
       send(response, cors, on: stream)
       guard case .checks(let checks, _) = probe.request else { break }
       for check in checks {
-        let passed = HealthRequest.failure(of: check, findings) == nil
+        let passed = HealthRequest.checkFailureReason(of: check, findings) == nil
         owner.metrics.recordHealthCheck(check, type: type, passed: passed)
       }
     case .call(let stream):
       server?.sendUnaryResponse(HealthCheckResponse(status: status).encoded, on: stream)
     // The periodic checks of watches are not counted or logged.
-    case .watches: return send(status, to: healthWatches.update(status))
+    case .watches: return send(status, to: healthWatches.recordProbeResult(status))
     }
     (isHealthy ? owner.metrics.healthSuccesses : owner.metrics.healthFailures).increment()
     if !isHealthy { logger.warn("not healthy", ["answer": response.body]) }

@@ -15,7 +15,7 @@ extension ClientPort {
       case .response(let origin, let range): deliver(response: bytes[range], to: origin)
       case .longResponse(let origin, let count): beginLongResponse(byteCount: count, to: origin)
       case .part(let origin, let range):
-        send(to: origin) {
+        writeToCall(to: origin) {
           $0.sendMessagePart(bytes[range], on: origin.id)
         } json: {
           sendJSON(bytes[range], isPart: true, to: origin)
@@ -27,13 +27,13 @@ extension ClientPort {
 
   private func deliver(message: Bytes, to origin: RequestOrigin) {
     guard let method = calls.method(of: origin) else { return }
-    if method == .snapshot { checksums.update(message, to: origin) }
-    owner?.metrics.sentMessage(method)
+    if method == .snapshot { checksums.addMessage(message, to: origin) }
+    owner?.metrics.recordSentMessage(method)
     send(message, to: origin)
   }
 
   private func send(_ message: Bytes, to origin: RequestOrigin) {
-    send(to: origin) {
+    writeToCall(to: origin) {
       $0.sendMessage(message, on: origin.id)
     } json: {
       sendJSON(message, isPart: false, to: origin)
@@ -42,16 +42,16 @@ extension ClientPort {
 
   private func beginLongResponse(byteCount: Int, to origin: RequestOrigin) {
     guard calls.method(of: origin) != nil else { return }
-    guard byteCount <= Int32.max else { return reject(origin, .tooLong(byteCount: byteCount)) }
+    guard byteCount <= Int32.max else { return rejectCall(origin, .messageTooLarge(byteCount: byteCount)) }
     // A JSON response is chunked and needs no length.
-    send(to: origin) {
+    writeToCall(to: origin) {
       $0.startMessage(byteCount: UInt32(byteCount), on: origin.id)
     } json: {
     }
   }
 
   /// Writes to a call that stays open, and notifies the core if the client reads too slowly.
-  private func send(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
+  private func writeToCall(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
     guard calls.method(of: origin) != nil, let server else { return }
     // An HTTP/1.1 connection can become congested between writes, when its output is encrypted. The
     // core is therefore notified after every gateway write, not only after a change.
@@ -70,7 +70,7 @@ extension ClientPort {
     guard origin.connection != HealthProbeTracker.connection else {
       return handleProbeRead(origin, .ok)
     }
-    guard let method = calls.ended(origin) else { return }
+    guard let method = calls.removeCompletedCall(origin) else { return }
     if !streamsRequiringLeader.isEmpty { streamsRequiringLeader.remove(origin) }
     owner?.metrics.recordCallEnd(method, code: 0)
     guard let call = removeGatewayCall(origin) else {
@@ -85,7 +85,7 @@ extension ClientPort {
       return handleProbeRead(origin, status)
     }
     if let last = checksums.finish(origin), status == .ok { send(last, to: origin) }
-    guard let method = calls.ended(origin) else { return }
+    guard let method = calls.removeCompletedCall(origin) else { return }
     if !streamsRequiringLeader.isEmpty { streamsRequiringLeader.remove(origin) }
     owner?.metrics.recordCallEnd(method, code: status.code)
     sendStatus(status, to: origin)

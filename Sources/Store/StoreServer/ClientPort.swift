@@ -92,7 +92,7 @@ final class ClientPort: HTTPServerDelegate {
     try metricsServer.accept(from: socket, at: host, settings: settings)
   }
 
-  func attach(_ owner: StoreServer) {
+  func attachToServer(_ owner: StoreServer) {
     self.owner = owner
   }
 
@@ -102,7 +102,7 @@ final class ClientPort: HTTPServerDelegate {
     server?.drain()
     metricsServer?.drain()
     endHealthWatches()
-    for origin in calls.openStreams { reject(origin, .stopped) }
+    for origin in calls.openStreams { rejectCall(origin, .stopped) }
   }
 
   var isDrained: Bool { server?.connectionCount == 0 && metricsServer?.connectionCount == 0 }
@@ -122,7 +122,7 @@ final class ClientPort: HTTPServerDelegate {
   // MARK: - gRPC
 
   /// The tags of calls that the core does not serve. Other calls have their `Method` as the tag.
-  private enum Tag {
+  private enum CallTag {
     static let healthCheck = UInt32.max
     static let healthWatch = UInt32.max - 1
   }
@@ -132,38 +132,38 @@ final class ClientPort: HTTPServerDelegate {
   ) -> CallAdmission {
     switch methods[call.path] {
     case .core(let method):
-      if redirects(method) { return .rejectUnprocessed }
+      if shouldRedirect(method) { return .rejectUnprocessed }
       do throws(EtcdStatus) {
-        try open(method, on: RequestOrigin(stream), from: peer, metadata: call.fields)
+        try openCall(method, on: RequestOrigin(stream), from: peer, metadata: call.fields)
         return .accept(tag: UInt32(method.rawValue))
       } catch {
         return .reject(GRPCStatus(error))
       }
-    case .healthCheck: return .accept(tag: Tag.healthCheck)
-    case .healthWatch: return .accept(tag: Tag.healthWatch)
+    case .healthCheck: return .accept(tag: CallTag.healthCheck)
+    case .healthWatch: return .accept(tag: CallTag.healthWatch)
     case .unimplemented(let status): return .reject(GRPCStatus(status))
     }
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
     switch tag {
-    case Tag.healthCheck: checkHealth(message, on: stream)
-    case Tag.healthWatch: watchHealth(message, on: stream)
+    case CallTag.healthCheck: checkHealth(message, on: stream)
+    case CallTag.healthWatch: watchHealth(message, on: stream)
     default: receive(message, on: RequestOrigin(stream))
     }
   }
 
   func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {
-    if tag < Tag.healthWatch { halfClose(RequestOrigin(stream)) }
+    if tag < CallTag.healthWatch { handleHalfClose(RequestOrigin(stream)) }
   }
 
   func callClosed(on stream: HTTPStreamID, tag: UInt32) {
-    if tag == Tag.healthWatch { healthWatches.remove(stream) }
-    if tag < Tag.healthWatch { cancel(RequestOrigin(stream)) }
+    if tag == CallTag.healthWatch { healthWatches.remove(stream) }
+    if tag < CallTag.healthWatch { cancelCall(RequestOrigin(stream)) }
   }
 
   func callWritable(on stream: HTTPStreamID, tag: UInt32) {
-    if tag < Tag.healthWatch { resume(RequestOrigin(stream)) }
+    if tag < CallTag.healthWatch { resumeCall(RequestOrigin(stream)) }
   }
 
   // MARK: - HTTP
@@ -179,14 +179,14 @@ final class ClientPort: HTTPServerDelegate {
     } else if gateway.isEnabled, GatewayRoute.isGatewayPath(request.target) {
       serveGateway(request, cors: cors, on: stream)
     } else {
-      serveEndpoint(request, cors: cors, on: stream)
+      serveHTTPEndpoint(request, cors: cors, on: stream)
     }
   }
 
   private static let options: Bytes = "OPTIONS"
 
-  func requestClosed(on stream: HTTPStreamID) { cancel(RequestOrigin(stream)) }
-  func requestWritable(on stream: HTTPStreamID) { resume(RequestOrigin(stream)) }
+  func requestClosed(on stream: HTTPStreamID) { cancelCall(RequestOrigin(stream)) }
+  func requestWritable(on stream: HTTPStreamID) { resumeCall(RequestOrigin(stream)) }
 }
 
 /// The delegate of `--listen-metrics-urls`, which serves neither gRPC nor the gateway.
@@ -197,7 +197,7 @@ private final class MetricsPort: PlainHTTPDelegate {
   func requestClosed(on stream: HTTPStreamID) {}
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
-    port?.serveEndpoint(request, cors: HeaderFields(), on: stream)
+    port?.serveHTTPEndpoint(request, cors: HeaderFields(), on: stream)
   }
 }
 

@@ -2,7 +2,7 @@ import EventLoop
 import Synchronization
 
 /// Gauges with two labels, which are 1 for the elements of a set and 0 for its former elements.
-final class GaugeSet: Sendable {
+final class SetMembershipGauges: Sendable {
   private let name: String
   private let help: String
   private let labels: (String, String)
@@ -12,7 +12,7 @@ final class GaugeSet: Sendable {
     (self.name, self.help, self.labels) = (name, help, labels)
   }
 
-  func set(_ elements: [(String, String)], _ registry: MetricsRegistry) {
+  func setElements(_ elements: [(String, String)], _ registry: MetricsRegistry) {
     let gauges = elements.map {
       registry.gauge(name, help: help, labels: [labels.0: $0.0, labels.1: $0.1])
     }

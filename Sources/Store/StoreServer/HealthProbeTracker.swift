@@ -33,12 +33,12 @@ struct HealthProbeTracker {
 
   private var probes: [UInt32: Probe] = [:]
   /// The pending reads, by stream ID.
-  private var reads: [UInt32: (probe: UInt32, read: HealthRequest.Read)] = [:]
+  private var reads: [UInt32: (probe: UInt32, read: HealthRequest.RequiredRead)] = [:]
   private var nextID: UInt32 = 1
 
   /// Begins a probe, and returns its number and the Range requests that it needs. A stalled member
   /// fails the linearizable check without a read, which might take until its timeout.
-  mutating func begin(
+  mutating func beginProbe(
     _ requester: Requester, _ request: HealthRequest, isStalled: Bool
   ) -> (number: UInt32, requests: [(RequestOrigin, Bytes)]) {
     let number = allocateID()
@@ -70,7 +70,7 @@ struct HealthProbeTracker {
     return probe.pendingReads == 0 ? number : nil
   }
 
-  mutating func remove(_ number: UInt32) -> Probe? {
+  mutating func removeProbe(_ number: UInt32) -> Probe? {
     probes.removeValue(forKey: number)
   }
 

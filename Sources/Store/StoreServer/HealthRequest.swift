@@ -23,12 +23,12 @@ public enum HealthRequest: Equatable, Sendable {
   case checks([StoreHealthCheck], verbose: Bool)
 
   /// A read that must be attempted to evaluate the request.
-  public enum Read: Hashable, Sendable {
+  public enum RequiredRead: Hashable, Sendable {
     case serializable, linearizable
   }
 
   public init?(path: String, query: String) {
-    let parameters = Self.parameters(query)
+    let parameters = Self.parseQueryParameters(query)
     let excluded = parameters.filter { $0.name == "exclude" }.map(\.value)
     let isVerbose = parameters.contains { $0.name == "verbose" }
     if path == "/health" {
@@ -51,12 +51,12 @@ public enum HealthRequest: Equatable, Sendable {
     return nil
   }
 
-  public var reads: [Read] {
+  public var reads: [RequiredRead] {
     switch self {
     case .health(let serializable, _):
       return [serializable ? .serializable : .linearizable]
     case .checks(let checks, _):
-      var reads: [Read] = []
+      var reads: [RequiredRead] = []
       if checks.contains(.serializableRead) { reads.append(.serializable) }
       if checks.contains(.linearizableRead) { reads.append(.linearizable) }
       return reads
@@ -65,7 +65,7 @@ public enum HealthRequest: Equatable, Sendable {
 
   /// Splits a query string. Percent escapes are not decoded, because no supported parameter has
   /// any.
-  private static func parameters(_ query: String) -> [(name: Substring, value: String)] {
+  private static func parseQueryParameters(_ query: String) -> [(name: Substring, value: String)] {
     query.split(byte: "&").map { part in
       guard let equals = part.firstIndex(of: "=") else { return (part, "") }
       return (part[..<equals], String(part[part.index(after: equals)...]))
@@ -95,7 +95,7 @@ public struct HealthCheckInputs: Equatable, Sendable {
 }
 
 /// A small HTTP response.
-public struct PlainResponse: Equatable, Sendable {
+public struct PlainHTTPResponse: Equatable, Sendable {
   public let status: UInt16
   public let contentType: String
   public let body: String
@@ -113,20 +113,20 @@ public struct PlainResponse: Equatable, Sendable {
 extension HealthRequest {
   /// Returns the response in etcd's format, with status 200 if the member is healthy and 503 if
   /// not.
-  public func response(_ inputs: HealthCheckInputs) -> PlainResponse {
+  public func response(_ inputs: HealthCheckInputs) -> PlainHTTPResponse {
     switch self {
     case .health(let serializable, let excludedAlarms):
       let reason = Self.failureReason(inputs, serializable: serializable, excluding: excludedAlarms)
       let body = "{\"health\":\"\(reason == nil)\",\"reason\":\"\(reason ?? "")\"}"
       guard reason != nil else {
-        return PlainResponse(status: 200, contentType: PlainResponse.text, body: body)
+        return PlainHTTPResponse(status: 200, contentType: PlainHTTPResponse.text, body: body)
       }
-      return PlainResponse(status: 503, contentType: PlainResponse.text, body: body + "\n")
+      return PlainHTTPResponse(status: 503, contentType: PlainHTTPResponse.text, body: body + "\n")
     case .checks(let checks, let verbose):
       var lines = ""
       var isHealthy = true
       for check in checks {
-        if let failure = Self.failure(of: check, inputs) {
+        if let failure = Self.checkFailureReason(of: check, inputs) {
           isHealthy = false
           lines += "[-]\(check.rawValue) failed: \(failure)\n"
         } else {
@@ -134,10 +134,10 @@ extension HealthRequest {
         }
       }
       guard isHealthy else {
-        return PlainResponse(status: 503, contentType: PlainResponse.text, body: lines + "\n")
+        return PlainHTTPResponse(status: 503, contentType: PlainHTTPResponse.text, body: lines + "\n")
       }
-      return PlainResponse(
-        status: 200, contentType: PlainResponse.text, body: (verbose ? lines : "") + "ok\n")
+      return PlainHTTPResponse(
+        status: 200, contentType: PlainHTTPResponse.text, body: (verbose ? lines : "") + "ok\n")
     }
   }
 
@@ -152,7 +152,7 @@ extension HealthRequest {
     return read == .ok ? nil : "RANGE ERROR:\(read.text)"
   }
 
-  static func failure(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String? {
+  static func checkFailureReason(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String? {
     switch check {
     case .dataCorruption:
       inputs.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil

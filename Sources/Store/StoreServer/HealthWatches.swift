@@ -38,7 +38,7 @@ struct HealthWatches {
   }
 
   /// Records the result of a probe, and returns the calls for which it is a change.
-  mutating func update(_ status: Status) -> [HTTPStreamID] {
+  mutating func recordProbeResult(_ status: Status) -> [HTTPStreamID] {
     isProbing = false
     let changed = sent.filter { $0.value != status && $0.value != .serviceUnknown }.map(\.key)
     for stream in changed { sent[stream] = status }

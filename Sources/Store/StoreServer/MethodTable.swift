@@ -5,7 +5,7 @@ public import StoreServerCore
 /// How the server handles a gRPC path.
 public enum MethodRoute: Hashable, Sendable {
   /// The core serves the method.
-  case core(Method)
+  case core(RPCMethod)
   /// grpc.health.v1.Health, which the server handles itself.
   case healthCheck, healthWatch
   /// The method does not exist, so the stream ends with this status.
@@ -37,7 +37,7 @@ public struct MethodTable: Sendable {
   }
 
   /// Returns the service and method names for metric labels.
-  static func names(of method: Method) -> (service: String, call: String) {
+  static func names(of method: RPCMethod) -> (service: String, call: String) {
     guard let path = served.first(where: { $0.value == .core(method) })?.key.rawValue else {
       preconditionFailure("\(method) has a path")
     }

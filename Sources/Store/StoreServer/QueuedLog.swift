@@ -4,7 +4,7 @@ import Linux
 
 /// Writes a member's log on a separate thread, so that a stalled log reader does not block clients.
 /// Lines are dropped and counted while the queue is full.
-final class QueuedLog: Sendable {
+final class AsyncLogWriter: Sendable {
   private let queue = Guarded(Queue())
   private let writer: WorkerPool
   private let write: @Sendable (Bytes) -> Void
@@ -23,12 +23,12 @@ final class QueuedLog: Sendable {
     self.write = write
   }
 
-  var droppedLines: UInt64 { queue.with { $0.dropped } }
-  var isDrained: Bool { queue.with { !$0.isWriting } }
+  var droppedLines: UInt64 { queue.withLock { $0.dropped } }
+  var isDrained: Bool { queue.withLock { !$0.isWriting } }
 
   /// Queues a line without blocking. Can be called from any thread.
-  func add(_ line: String) {
-    let mustStart = queue.with { queue in
+  func enqueueLine(_ line: String) {
+    let mustStart = queue.withLock { queue in
       guard queue.waiting.count < Self.bytesMax else {
         queue.dropped += 1
         return false
@@ -37,12 +37,12 @@ final class QueuedLog: Sendable {
       defer { queue.isWriting = true }
       return !queue.isWriting
     }
-    if mustStart { writer.run { [self] in drain() } }
+    if mustStart { writer.run { [self] in writeQueuedLines() } }
   }
 
-  private func drain() {
+  private func writeQueuedLines() {
     while true {
-      let lines = queue.with { queue in
+      let lines = queue.withLock { queue in
         queue.isWriting = !queue.waiting.isEmpty
         return queue.waiting.take()
       }

@@ -13,7 +13,7 @@ import Transport
 /// The core's counters are copied before each rendering. The server's are updated directly.
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
-  private let stats: StatsBox
+  private let stats: SynchronizedStats
   /// The started calls, indexed by `Method.rawValue`.
   private let startedCalls: [Counter]
   private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
@@ -21,10 +21,10 @@ final class StoreMetrics: Sendable {
   private let receivedMessages: [Counter]
   /// The sent messages. A successful unary call counts as one.
   private let sentMessages: [Counter]
-  private let alarms = GaugeSet(
+  private let alarms = SetMembershipGauges(
     "etcd_debugging_server_alarms", help: "1 for each active alarm.",
     labels: ("server_id", "alarm_type"))
-  private let knownPeers = GaugeSet(
+  private let knownPeers = SetMembershipGauges(
     "etcd_network_known_peers", help: "1 for each member in this member's member list.",
     labels: ("Local", "Remote"))
   /// The failed calls by method and code. Counters are created on first use.
@@ -50,7 +50,7 @@ final class StoreMetrics: Sendable {
   /// The values of the label `client_api_version`. They are fixed, so no client can add series.
   private static let clientVersions = ["unknown", "3.4", "3.5", "3.6", "3.7"]
 
-  private final class StatsBox: Sendable {
+  private final class SynchronizedStats: Sendable {
     private let stats: Mutex<MemberStats>
 
     init(_ stats: MemberStats) { self.stats = Mutex(stats) }
@@ -59,23 +59,23 @@ final class StoreMetrics: Sendable {
     func get() -> MemberStats { stats.withLock { $0 } }
   }
 
-  init(member: NodeID, version: String, stats initial: MemberStats, log: QueuedLog) {
-    stats = StatsBox(initial)
+  init(member: NodeID, version: String, stats initial: MemberStats, log: AsyncLogWriter) {
+    stats = SynchronizedStats(initial)
     let registry = MetricsRegistry()
     self.registry = registry
-    startedCalls = Self.counters(
+    startedCalls = Self.perMethodCounters(
       "grpc_server_started_total", "Total number of RPCs started on the server.", in: registry)
     clientRequests = Self.clientVersions.map { version in
-      func counter(_ type: String) -> Counter {
+      func clientRequestsCounter(_ type: String) -> Counter {
         registry.counter(
           "etcd_server_client_requests_total", help: "Client requests.",
           labels: ["client_api_version": version, "type": type])
       }
-      return (Bytes(version), counter("unary"), counter("stream"))
+      return (Bytes(version), clientRequestsCounter("unary"), clientRequestsCounter("stream"))
     }
-    receivedMessages = Self.counters(
+    receivedMessages = Self.perMethodCounters(
       "grpc_server_msg_received_total", "Request messages received.", in: registry)
-    sentMessages = Self.counters(
+    sentMessages = Self.perMethodCounters(
       "grpc_server_msg_sent_total", "Response messages sent.", in: registry)
     applySeconds = registry.histogram(
       "etcd_server_apply_duration_seconds", help: "Time to apply a request, averaged per batch.",
@@ -85,7 +85,7 @@ final class StoreMetrics: Sendable {
     writeSeconds = registry.histogram(
       "etcd_disk_wal_write_duration_seconds",
       help: "Latency of write-ahead log writes, without the sync.")
-    succeededCalls = Method.allCases.map { Self.handledCounter($0, code: 0, in: registry) }
+    succeededCalls = RPCMethod.allCases.map { Self.handledCallsCounter($0, code: 0, in: registry) }
     healthSuccesses = registry.counter(
       "etcd_server_health_success", help: "The total number of successful health checks")
     healthFailures = registry.counter(
@@ -119,7 +119,7 @@ final class StoreMetrics: Sendable {
       "etcd_debugging_mvcc_db_compaction_last",
       help: "The unix time of the last db compaction. Resets to 0 on start.")
     registerIdentity(member: member, version: version)
-    registry.computedCounter(
+    registry.addComputedCounter(
       "keelson_log_lines_dropped_total",
       help: "Log lines dropped because the log output was too slow."
     ) { Double(log.droppedLines) }
@@ -148,12 +148,12 @@ final class StoreMetrics: Sendable {
 
   func render(_ current: MemberStats) -> String {
     stats.set(current)
-    alarms.set(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
+    alarms.setElements(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
   }
 
   func recordMembers(_ members: [NodeID], local: NodeID) {
-    knownPeers.set(members.map { (local.description, $0.description) }, registry)
+    knownPeers.setElements(members.map { (local.description, $0.description) }, registry)
   }
 
   /// Records one check of `/livez` or `/readyz`.
@@ -168,8 +168,8 @@ final class StoreMetrics: Sendable {
     ).increment()
   }
 
-  func receivedMessage(_ method: Method) { receivedMessages[Int(method.rawValue)].increment() }
-  func sentMessage(_ method: Method) { sentMessages[Int(method.rawValue)].increment() }
+  func recordReceivedMessage(_ method: RPCMethod) { receivedMessages[Int(method.rawValue)].increment() }
+  func recordSentMessage(_ method: RPCMethod) { sentMessages[Int(method.rawValue)].increment() }
 
   /// Updates the client port's byte counts, which include HTTP and TLS framing.
   func recordClientTraffic(_ httpMetrics: HTTPServerMetrics) {
@@ -178,27 +178,27 @@ final class StoreMetrics: Sendable {
   }
 
   /// Counts a request, even if it is then rejected. etcd's Go client sends its `version`.
-  func recordRequest(_ method: Method, version: Bytes?) {
+  func recordRequest(_ method: RPCMethod, version: Bytes?) {
     let index = version.flatMap { version in clientRequests.firstIndex { $0.version == version } }
     let (_, unary, stream) = clientRequests[index ?? 0]
     (method.isStream || method.isServerStream ? stream : unary).increment()
   }
 
-  func recordCallStart(_ method: Method) {
+  func recordCallStart(_ method: RPCMethod) {
     startedCalls[Int(method.rawValue)].increment()
   }
 
   /// Counts a finished call. `code` is its gRPC status code.
-  func recordCallEnd(_ method: Method, code: UInt32) {
+  func recordCallEnd(_ method: RPCMethod, code: UInt32) {
     if code == 0 {
-      if !method.isStream, !method.isServerStream { sentMessage(method) }
+      if !method.isStream, !method.isServerStream { recordSentMessage(method) }
       return succeededCalls[Int(method.rawValue)].increment()
     }
     failedCalls.withLock { calls in
       let key = UInt64(method.rawValue) << 32 | UInt64(code)
       let existing = calls[key]
       let counter =
-        existing ?? StoreMetrics.handledCounter(method, code: code, in: registry)
+        existing ?? StoreMetrics.handledCallsCounter(method, code: code, in: registry)
       if existing == nil { calls[key] = counter }
       counter.increment()
     }
@@ -210,8 +210,8 @@ final class StoreMetrics: Sendable {
     "OutOfRange", "Unimplemented", "Internal", "Unavailable", "DataLoss", "Unauthenticated",
   ]
 
-  private static func handledCounter(
-    _ method: Method, code: UInt32, in registry: MetricsRegistry
+  private static func handledCallsCounter(
+    _ method: RPCMethod, code: UInt32, in registry: MetricsRegistry
   ) -> Counter {
     let name = Int(code) < codeNames.count ? codeNames[Int(code)] : "Code(\(code))"
     let (service, call) = MethodTable.names(of: method)
@@ -220,151 +220,151 @@ final class StoreMetrics: Sendable {
       help: "Total number of RPCs completed on the server, regardless of success or failure.",
       labels: [
         "grpc_code": name, "grpc_method": call, "grpc_service": service,
-        "grpc_type": type(of: method),
+        "grpc_type": grpcTypeLabel(of: method),
       ])
   }
 
   /// Returns a counter for each method, indexed by `Method.rawValue`.
-  private static func counters(_ name: String, _ help: String, in registry: MetricsRegistry)
+  private static func perMethodCounters(_ name: String, _ help: String, in registry: MetricsRegistry)
     -> [Counter]
   {
-    Method.allCases.map { method in
+    RPCMethod.allCases.map { method in
       let (service, call) = MethodTable.names(of: method)
       return registry.counter(
         name, help: help,
-        labels: ["grpc_method": call, "grpc_service": service, "grpc_type": type(of: method)])
+        labels: ["grpc_method": call, "grpc_service": service, "grpc_type": grpcTypeLabel(of: method)])
     }
   }
 
   /// etcd's dashboards select calls by this label.
-  private static func type(of method: Method) -> String {
+  private static func grpcTypeLabel(of method: RPCMethod) -> String {
     method.isStream ? "bidi_stream" : method.isServerStream ? "server_stream" : "unary"
   }
 
-  private func gauge(
+  private func registerGauge(
     _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
     let stats = stats
-    registry.computedGauge(name, help: help) { value(stats.get()) }
+    registry.addComputedGauge(name, help: help) { value(stats.get()) }
   }
 
-  private func counter(
+  private func registerCounter(
     _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
     let stats = stats
-    registry.computedCounter(name, help: help) { value(stats.get()) }
+    registry.addComputedCounter(name, help: help) { value(stats.get()) }
   }
 
   private func registerServerMetrics() {
-    gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.") {
+    registerGauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.") {
       $0.leader == nil ? 0 : 1
     }
-    gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.")
+    registerGauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.")
     { $0.role == .leader ? 1 : 0 }
-    gauge(
+    registerGauge(
       "etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise."
     ) { $0.isLearner ? 1 : 0 }
-    counter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.") {
+    registerCounter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.") {
       Double($0.counters.leaderChanges)
     }
-    gauge(
+    registerGauge(
       "etcd_server_proposals_committed_total",
       "The total number of consensus proposals committed."
     ) { Double($0.counters.proposalsApplied) }
-    gauge(
+    registerGauge(
       "etcd_server_proposals_applied_total", "The total number of consensus proposals applied."
     ) { Double($0.counters.proposalsApplied) }
-    gauge("etcd_server_proposals_pending", "The current number of pending proposals to commit.") {
+    registerGauge("etcd_server_proposals_pending", "The current number of pending proposals to commit.") {
       Double($0.proposalsPending)
     }
-    counter("etcd_server_proposals_failed_total", "The total number of failed proposals seen.") {
+    registerCounter("etcd_server_proposals_failed_total", "The total number of failed proposals seen.") {
       Double($0.counters.proposalsFailed)
     }
-    counter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes.") {
+    registerCounter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes.") {
       Double($0.counters.readsFailed)
     }
-    counter(
+    registerCounter(
       "etcd_server_slow_read_indexes_total",
       "Raft ReadIndex requests (for linearizable reads) that were retried or timed out."
     ) {
       Double($0.counters.readsRetried + $0.counters.readsFailed)
     }
-    gauge(
+    registerGauge(
       "etcd_server_snapshot_apply_in_progress_total",
       "1 while this member receives a Raft snapshot."
     ) { $0.isReceivingSnapshot ? 1 : 0 }
-    gauge("keelson_store_stalled", "1 while a disk write or a commit is overdue.") {
+    registerGauge("keelson_store_stalled", "1 while a disk write or a commit is overdue.") {
       $0.stall == nil ? 0 : 1
     }
-    gauge("os_fd_used", "Open file descriptors.") { _ in
+    registerGauge("os_fd_used", "Open file descriptors.") { _ in
       (try? Double(Files.list("/proc/self/fd").count)) ?? .nan
     }
-    gauge("os_fd_limit", "The limit of open file descriptors.") { _ in
+    registerGauge("os_fd_limit", "The limit of open file descriptors.") { _ in
       (try? Double(Machine.openFilesLimit().soft)) ?? .nan
     }
-    gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.") {
+    registerGauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.") {
       Double($0.quotaBytes)
     }
   }
 
   private func registerStoreMetrics() {
-    gauge("etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes.") {
+    registerGauge("etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes.") {
       Double($0.sizeBytes)
     }
-    gauge(
+    registerGauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
       "Total size of the underlying database logically in use in bytes."
     ) { Double($0.sizeBytes) }
-    counter("etcd_mvcc_range_total", "Total number of ranges seen by this member.") {
+    registerCounter("etcd_mvcc_range_total", "Total number of ranges seen by this member.") {
       Double($0.counters.ranges)
     }
-    gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.") { Double($0.keys) }
-    gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.") {
+    registerGauge("etcd_debugging_mvcc_keys_total", "Total number of keys.") { Double($0.keys) }
+    registerGauge("etcd_debugging_mvcc_current_revision", "The current revision of store.") {
       Double($0.revision)
     }
-    gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.") {
+    registerGauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.") {
       Double($0.compactRevision)
     }
-    gauge("etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.") {
+    registerGauge("etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.") {
       Double($0.watchStreams)
     }
-    gauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.") {
+    registerGauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.") {
       Double($0.watchers)
     }
-    gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that have fallen behind.") {
+    registerGauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that have fallen behind.") {
       Double($0.slowWatchers)
     }
   }
 
   private func registerOperationCounters() {
-    counter("etcd_mvcc_put_total", "Total number of put requests applied.") {
+    registerCounter("etcd_mvcc_put_total", "Total number of put requests applied.") {
       Double($0.operations.puts)
     }
-    counter("etcd_mvcc_delete_total", "Total number of delete requests applied.") {
+    registerCounter("etcd_mvcc_delete_total", "Total number of delete requests applied.") {
       Double($0.operations.deletes)
     }
-    counter("etcd_mvcc_txn_total", "Transactions executed.") {
+    registerCounter("etcd_mvcc_txn_total", "Transactions executed.") {
       Double($0.operations.transactions + $0.counters.readOnlyTransactions)
     }
-    counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
+    registerCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
       Double($0.counters.watchEvents)
     }
-    gauge(
+    registerGauge(
       "etcd_debugging_auth_revision",
       "The current revision of the authentication data (users and roles)."
     ) {
       Double($0.authRevision)
     }
-    counter("etcd_debugging_lease_granted_total", "Leases granted.") {
+    registerCounter("etcd_debugging_lease_granted_total", "Leases granted.") {
       Double($0.operations.leasesGranted)
     }
-    counter("etcd_debugging_lease_renewed_total", "Lease renewals.") {
+    registerCounter("etcd_debugging_lease_renewed_total", "Lease renewals.") {
       Double($0.operations.leasesRenewed)
     }
-    counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.") {
+    registerCounter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.") {
       Double($0.operations.leasesRevoked)
     }
-    counter("etcd_debugging_server_lease_expired_total", "Leases expired.") {
+    registerCounter("etcd_debugging_server_lease_expired_total", "Leases expired.") {
       Double($0.operations.leasesExpired)
     }
   }

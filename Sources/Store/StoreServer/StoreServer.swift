@@ -35,7 +35,7 @@ final class StoreServer: PeerTransportDelegate {
   /// Whether the member has stopped because of a damaged file.
   private var isDamaged = false
   private var hasFoundDamageAtExit = false
-  private var notification = ServiceNotification()
+  private var notification = SystemdNotifier()
   private var lastTick: Instant?
   /// The member's counts after the previous step.
   private var appliedCommandCount: UInt64 = 0
@@ -45,8 +45,8 @@ final class StoreServer: PeerTransportDelegate {
   struct Dependencies {
     let disk: DiskThread
     let mark: AppliedMarkFile
-    let scrubber: Scrubber
-    let log: QueuedLog
+    let scrubber: BackgroundFileVerifier
+    let log: AsyncLogWriter
     let logger: Logger
     /// Nil if the log is in the data directory.
     let wal: WALDirectory?
@@ -96,25 +96,25 @@ final class StoreServer: PeerTransportDelegate {
   func run(clients: ClientPort, peers: PeerTransport) -> Termination {
     self.clients = clients
     self.peers = peers
-    clients.attach(self)
+    clients.attachToServer(self)
     host.setEffectHandler { [unowned self] effect in perform(effect) }
     host.onStep = { [unowned self] duration in
-      recordStep(duration)
-      resumeLater()
+      recordStepDuration(duration)
+      scheduleDeferredWork()
     }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
-    timers.append(loop.scheduleRepeating(every: Scrubber.period) { [self] in scrub() })
+    timers.append(loop.scheduleRepeating(every: BackgroundFileVerifier.period) { [self] in verifyStoredFiles() })
     peers.setIdentity(clusterIdentity.identity)
     peers.currentMemberList = { [unowned self] in host.core.reportedMemberList }
     peers.onRemoval = { [unowned self] in host.enqueue(.removed) }
     peers.onReplacementRequest = { [unowned self] in host.enqueue(.replacementRequested($0)) }
     peers.onMemberList = { [unowned self] in host.enqueue(.memberListReceived($0)) }
     updatePeers(to: host.core.peers)
-    warnIfMoved()
+    warnIfPeerURLsChanged()
     peers.dialAll()
     loop.submitLocally { [host] in host.enqueue(.started) }
-    mapSegments()
+    mapCheckpointedSegments()
     logger.info(
       "serving",
       [
@@ -124,13 +124,13 @@ final class StoreServer: PeerTransportDelegate {
         "peers": configuration.listenPeerURLs.map(\.text).joined(separator: ","),
       ])
     loop.run()
-    if isDamaged, !rewriteFiles() { return .exit(code: 1) }
+    if isDamaged, !rewriteFilesFromMemory() { return .exit(code: 1) }
     guard case .stopped(let termination) = phase else { return .exit(code: 0) }
     return termination
   }
 
   /// Warns if the flags differ from the member list, because peers dial only the listed URLs.
-  private func warnIfMoved() {
+  private func warnIfPeerURLsChanged() {
     let ownURLs = configuration.local.peerURLs.map(\.text)
     guard let listedURLs = clusterIdentity.memberList[clusterIdentity.identity.member]?.peerURLs,
       listedURLs.sorted() != ownURLs.sorted()
@@ -148,7 +148,7 @@ final class StoreServer: PeerTransportDelegate {
   private func tick() {
     host.enqueue(.tick)
     let stats = stats
-    clients?.checkLeader(stats.leader, electionTicks: configuration.electionTicks)
+    clients?.trackLeaderAvailability(stats.leader, electionTicks: configuration.electionTicks)
     // Like etcd, a member is ready only when it is part of a quorum.
     if stats.isReady { notification.sendReady(logger) }
     // etcd counts a heartbeat as failed if it is sent more than one interval late.
@@ -161,7 +161,7 @@ final class StoreServer: PeerTransportDelegate {
     lastTick = loop.now
   }
 
-  private func recordStep(_ duration: Duration) {
+  private func recordStepDuration(_ duration: Duration) {
     let commands = host.core.appliedCommandCount - appliedCommandCount
     let ranges = host.core.servedRangeCount - servedRangeCount
     guard commands + ranges > 0 else { return }
@@ -188,7 +188,7 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// Handles a completed disk submission, on the event loop's thread.
-  func diskCompleted(_ token: DiskToken, _ error: DiskError?) {
+  func handleDiskCompletion(_ token: DiskToken, _ error: DiskError?) {
     let writeTime = dependencies.disk.takeWriteTime()
     if let sync = pendingSyncs.removeValue(forKey: token) {
       let elapsed = Machine.now() - sync.at
@@ -200,7 +200,7 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// Resumes the member's deferred work in the next iteration, together with any new events.
-  private func resumeLater() {
+  private func scheduleDeferredWork() {
     guard host.core.hasBacklog, !isResumeScheduled else { return }
     isResumeScheduled = true
     loop.submitLocally { [self] in
@@ -236,7 +236,7 @@ final class StoreServer: PeerTransportDelegate {
 
   /// Updates the transport and saves the member list. This blocks on the disk, once per membership
   /// change.
-  private func updatePeers(to newPeers: Peers) {
+  private func updatePeers(to newPeers: PeerSet) {
     peers?.update(newPeers)
     metrics.recordMembers(
       newPeers.memberList.members.map { NodeID($0.id) }, local: clusterIdentity.identity.member)
@@ -286,7 +286,7 @@ final class StoreServer: PeerTransportDelegate {
       logger.info("finished scheduled compaction", ["compact-revision": revision])
     case .checkpointed(let index, let bytes):
       logger.info("checkpoint written", ["index": index, "bytes": bytes])
-      mapSegments()
+      mapCheckpointedSegments()
     case .snapshotOffered(let peer, let index):
       logger.info("offered a Raft snapshot to a lagging member", ["peer": peer, "index": index])
     case .segmentReceived(let segment, let file):
@@ -294,9 +294,9 @@ final class StoreServer: PeerTransportDelegate {
       guard let mapping = try? FileMapping(configuration.dataDirectory + "/" + file.text) else {
         return
       }
-      host.core.mapReceived(segment, to: mapping)
+      host.core.mapReceivedSegment(segment, to: mapping)
     case .stallChanged(let stall):
-      clients?.stallChanged(stall)
+      clients?.handleStallChange(stall)
       log(stall)
     case .authChanged(let change):
       logger.info(
@@ -304,7 +304,7 @@ final class StoreServer: PeerTransportDelegate {
         ["user": change.user ?? "", "role": change.role ?? "", "by": change.caller ?? ""])
     case .snapshotInstalled(let index):
       logger.info("installed a Raft snapshot from the leader", ["index": index])
-      mapSegments()
+      mapCheckpointedSegments()
     case .roundTrip(let peer, let time): peerMetrics[peer].roundTripSeconds.observe(time)
     case .peerDamaged(let peer):
       metrics.peerCorruptions.increment()
@@ -322,7 +322,7 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  private func log(_ stall: Stall?) {
+  private func log(_ stall: StallReason?) {
     let directory = configuration.dataDirectory
     switch stall {
     case nil: logger.info("disk writes and commits are no longer overdue")
@@ -353,12 +353,12 @@ final class StoreServer: PeerTransportDelegate {
 
   /// Memory-maps the checkpointed segments, so that their history is read through the page cache
   /// instead of the heap.
-  private func mapSegments() {
+  private func mapCheckpointedSegments() {
     for (segment, file) in host.core.mappableSegments {
       let path = configuration.dataDirectory + "/" + file.text
       do {
         let mapping = try FileMapping(path)
-        if host.core.map(segment, to: mapping) { continue }
+        if host.core.mapSegment(segment, to: mapping) { continue }
         host.enqueue(.verificationFailed(file))
       } catch {
         logger.warn(
@@ -372,14 +372,14 @@ final class StoreServer: PeerTransportDelegate {
 
   // MARK: - Damage
 
-  private func scrub() {
-    dependencies.scrubber.advance(host.core, clusterIdentity, on: loop) { [self] finding in
+  private func verifyStoredFiles() {
+    dependencies.scrubber.verifyNextFiles(host.core, clusterIdentity, on: loop) { [self] finding in
       if case .stopped = phase { return }
       switch finding {
       case .damaged(let file): host.enqueue(.verificationFailed(file))
       case .identityDamaged(let name):
         do throws(StartError) {
-          try clusterIdentity.rewrite(name, in: configuration.dataDirectory, logger)
+          try clusterIdentity.rewriteFileIfChanged(name, in: configuration.dataDirectory, logger)
         } catch {
           logger.error(error.description)
         }
@@ -395,7 +395,7 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// Rewrites the stopped member's files from memory. Returns false if that failed.
-  private func rewriteFiles() -> Bool {
+  private func rewriteFilesFromMemory() -> Bool {
     // Submissions complete in order, so the disk thread is idle after this one.
     let barrier = DiskToken(.max)
     pendingSyncs[barrier] = (Machine.now(), metrics.commitSeconds)
@@ -403,17 +403,17 @@ final class StoreServer: PeerTransportDelegate {
     loop.run { pendingSyncs[barrier] == nil }
     let directory = configuration.dataDirectory
     do {
-      try dependencies.wal?.link()
+      try dependencies.wal?.createLinkAndIDFiles()
       // The member's disk thread has descriptors of files that may have been deleted.
       let disk = try DiskThread(root: directory, loop: loop) { _, _ in }
       defer { disk.close() }
       try host.core.rewriteFiles(on: disk)
       for name in clusterIdentity.files.keys {
-        try clusterIdentity.rewrite(name, in: directory, logger)
+        try clusterIdentity.rewriteFileIfChanged(name, in: directory, logger)
       }
       return true
     } catch {
-      let reason = (error as? MemberError).map { StartError.text(of: $0, directory) } ?? "\(error)"
+      let reason = (error as? MemberError).map { StartError.errorMessage(of: $0, directory) } ?? "\(error)"
       logger.error(
         "stopped: the data directory has damaged files, and the automatic repair failed",
         ["directory": directory, "error": reason])
@@ -447,7 +447,7 @@ final class StoreServer: PeerTransportDelegate {
       clients?.isDrained != false || loop.now - since >= configuration.requestTimeout
     guard isLeadershipTransferred, isDrained, case .shuttingDown = phase else { return }
     // Damaged files can be rewritten only while their content is still in memory.
-    if !hasFoundDamageAtExit, let file = dependencies.scrubber.findDamage(host.core) {
+    if !hasFoundDamageAtExit, let file = dependencies.scrubber.findDamagedFile(host.core) {
       hasFoundDamageAtExit = true
       return host.enqueue(.verificationFailed(file))
     }
@@ -459,7 +459,7 @@ final class StoreServer: PeerTransportDelegate {
     case .disk(let error):
       logger.error(
         "stopped: a write failed, so the data on disk may be incomplete",
-        ["error": StartError.text(of: error, configuration.dataDirectory)])
+        ["error": StartError.errorMessage(of: error, configuration.dataDirectory)])
     case .removed:
       logger.warn(
         "stopped: this member was removed from the cluster. If the cause was "
@@ -475,14 +475,14 @@ final class StoreServer: PeerTransportDelegate {
           + "(the Raft log ends at index \(actual) instead of \(acknowledged)); rebuilding this member "
           + "automatically from the other members",
         ["acknowledged": acknowledged, "log-ends": actual])
-      return rebuild()
+      return requestRebuild()
     case .diverged(let revision):
       logger.error(
         "alarm CORRUPT: this member's data does not match the data on the majority "
           + "of members (the key-value hash differs); rebuilding this member automatically from "
           + "the other members",
         ["revision": revision])
-      return rebuild()
+      return requestRebuild()
     case .damaged(let file):
       logger.error(
         "alarm CORRUPT: a data file failed its integrity check; this member is "
@@ -500,7 +500,7 @@ final class StoreServer: PeerTransportDelegate {
     finish(.exit(code: 1))
   }
 
-  private func rebuild() {
+  private func requestRebuild() {
     do throws(Errno) {
       try clusterIdentity.write(in: configuration.dataDirectory, named: MemberRebuild.marker)
       finish(.rebuild)

@@ -19,7 +19,7 @@ public enum AutoCompactionPolicy: Equatable, Sendable {
 ///
 /// A revision's age counts from the first sample that contains it. It is therefore never
 /// overestimated, even if this member lags or has just received a snapshot.
-struct AutoCompaction {
+struct AutoCompactor {
   struct Status {
     var revision: Int64
     /// The revision of the last compaction, or 0.
@@ -60,17 +60,17 @@ struct AutoCompaction {
 
   /// Returns the revision to compact to now, if any. Call it at each tick. The result is above the
   /// last compaction, and at most the applied revision.
-  mutating func dueRevision(at now: Instant, _ status: Status) -> Int64? {
+  mutating func revisionToCompact(at now: Instant, _ status: Status) -> Int64? {
     switch policy {
     case .off: nil
-    case .periodic(let retention): dueRevision(at: now, status, retention)
-    case .revisions(let retained): dueRevision(at: now, status, keeping: retained)
+    case .periodic(let retention): revisionToCompact(at: now, status, retention)
+    case .revisions(let retained): revisionToCompact(at: now, status, keeping: retained)
     }
   }
 
   // MARK: - Periodic mode
 
-  private mutating func dueRevision(
+  private mutating func revisionToCompact(
     at now: Instant, _ status: Status, _ retention: Duration
   ) -> Int64? {
     let period = min(retention, Self.periodMax)
@@ -97,7 +97,7 @@ struct AutoCompaction {
 
   // MARK: - Revision mode
 
-  private mutating func dueRevision(
+  private mutating func revisionToCompact(
     at now: Instant, _ status: Status, keeping retained: Int64
   ) -> Int64? {
     guard now >= nextAttempt else { return nil }

@@ -15,7 +15,7 @@ import Raft
 /// In two cases the member keeps waiting without a leader. After a power loss, it may have applied
 /// more than its disk shows. If it has never caught up, its state is from before it joined, and
 /// authentication may still be disabled in it.
-struct CatchUp {
+struct StartupCatchUp {
   /// The context of the catch-up read. The contexts of client reads count up from 0.
   static let context = ReadContext(.max)
 

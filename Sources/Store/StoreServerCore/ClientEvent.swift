@@ -17,7 +17,7 @@ public struct RequestOrigin: Hashable, IntegerKey, Sendable {
 }
 
 /// The calls that the core serves.
-public enum Method: UInt8, Sendable, CaseIterable {
+public enum RPCMethod: UInt8, Sendable, CaseIterable {
   case range, put, deleteRange, transaction, compact
   case watch
   case leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases
@@ -49,9 +49,9 @@ public enum Method: UInt8, Sendable, CaseIterable {
 /// An event on a client's call.
 public enum ClientEvent: Sendable {
   /// A unary request, or one message on a stream.
-  case request(RequestOrigin, Method, ClientIdentity?, body: Bytes)
+  case request(RequestOrigin, RPCMethod, ClientIdentity?, body: Bytes)
   /// The client half-closed a stream. Its pending requests still get responses.
-  case halfClosed(RequestOrigin, Method)
+  case halfClosed(RequestOrigin, RPCMethod)
   /// The stream was reset or its connection closed, so no response can be sent.
   case closed(RequestOrigin)
   /// The stream's send buffer is full. Send nothing more until `.writable`.

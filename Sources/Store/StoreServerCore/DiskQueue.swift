@@ -17,7 +17,7 @@ struct DiskQueue {
 
   var oldest: DiskToken? { outstanding.first?.token }
 
-  mutating func begin(_ purpose: Purpose) -> DiskToken {
+  mutating func beginSubmission(_ purpose: Purpose) -> DiskToken {
     let token = DiskToken(next)
     next += 1
     outstanding.append((token, purpose))

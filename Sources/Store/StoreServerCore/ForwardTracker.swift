@@ -4,7 +4,7 @@ import Raft
 
 /// Numbers the forward frames that this member sends, and detects duplicates among those that it
 /// receives.
-struct ForwardTracker {
+struct ForwardedWriteTracker {
   private let incarnation: UInt64
   private var lastNumber: UInt64 = 0
   private var lastAccepted: [NodeID: (life: UInt64, number: UInt64)] = [:]

@@ -10,7 +10,7 @@ import WAL
 ///
 /// On a slow disk every commit looks like a short outage, although renewals succeed. So an outage
 /// that starts within 10 s of the previous one counts only once requests time out.
-struct LeaseClock {
+struct LeaseExpiryClock {
   private(set) var now = Instant(nanoseconds: 0)
   private(set) var isPaused = false
   private var observed: Instant?

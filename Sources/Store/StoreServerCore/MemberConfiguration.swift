@@ -60,7 +60,7 @@ public struct MemberConfiguration: Sendable {
   public var wal: WriteAheadLog.Configuration
   /// The encryption keys, which may differ between members. Each start re-encrypts the directory
   /// with the current key.
-  public var encryption = Encryption()
+  public var encryption = EncryptionAtRest()
   public var raftBug: RaftPlantedBug?
 
   public static let etcdVersion = "3.6.13"

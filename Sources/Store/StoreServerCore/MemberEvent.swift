@@ -38,12 +38,12 @@ public enum MemberEffect: Sendable {
   case send([Bytes], to: NodeID)
   /// Immediately store the mark where it survives the process. Later effects expose the state that
   /// it records.
-  case mark(AppliedMark)
+  case mark(AppliedEntryMark)
   case reply(ReplyBatch)
   /// Run this job on another thread.
   case password(PasswordJob)
   /// Connect to these peers from now on. First persist their member list for the next start.
-  case peers(Peers)
+  case peers(PeerSet)
   /// Deliver `.resume` at this time, or soon after.
   case wake(at: Instant)
   /// An event for the log and the metrics only.
@@ -65,8 +65,8 @@ public enum MemberReport: Equatable, Sendable {
   case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
   /// A stall has started, or has ended if it is nil.
-  case stallChanged(Stall?)
-  case authChanged(AuthAudit)
+  case stallChanged(StallReason?)
+  case authChanged(AuthAuditEntry)
   case roundTrip(to: NodeID, Duration)
   /// A peer sent a frame that this version cannot decode.
   case malformedFrame(from: NodeID, PeerFrameError)

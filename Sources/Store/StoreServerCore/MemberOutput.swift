@@ -44,7 +44,7 @@ struct MemberOutput {
   }
 
   mutating func submit(_ operations: [DiskOperation], _ purpose: DiskQueue.Purpose) {
-    emit(.disk(operations, diskQueue.begin(purpose)))
+    emit(.disk(operations, diskQueue.beginSubmission(purpose)))
   }
 
   mutating func completeSubmission(_ token: DiskToken) -> DiskQueue.Purpose { diskQueue.end(token) }

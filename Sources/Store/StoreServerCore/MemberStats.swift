@@ -19,7 +19,7 @@ public struct MemberStats: Sendable {
   public var logBytes: UInt64
   /// Whether the member has a leader, has caught up, and has applied the initial certificate roles.
   public var isReady: Bool
-  public var stall: Stall?
+  public var stall: StallReason?
   public var isReceivingSnapshot: Bool
 
   public var revision: Int64

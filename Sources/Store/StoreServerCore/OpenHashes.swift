@@ -17,7 +17,7 @@ struct OpenHashes {
     hash.reading.advance(bytesMax: bytesMax)
     guard hash.reading.isFinished else { return hashes.prepend(hash) }
     let start = output.reply.buffer.count
-    hash.reading.write(header: header, into: &output.reply.buffer)
+    hash.reading.writeResponse(header: header, into: &output.reply.buffer)
     output.respond(to: hash.origin, from: start)
   }
 

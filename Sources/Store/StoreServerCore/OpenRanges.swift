@@ -5,18 +5,18 @@ import Protobuf
 
 /// The range requests that take more than one step. They continue at the revision at which they
 /// started. A large response is written in parts, as fast as its client reads it.
-struct OpenRanges {
+struct RangeReadsInProgress {
   typealias Query = (read: WaitingRead, request: RangeRequest)
 
   private struct PendingResponse {
     let origin: RequestOrigin
-    var result: RangeResult
+    var result: IncrementalRangeResponse
     /// Whether each part is a separate message of a RangeStream call.
     let isStream: Bool
   }
 
   /// A queue for ranges of one size class, so that short ranges do not wait for long ones.
-  private struct Lane {
+  private struct SizeClassQueue {
     var open = Deque<(query: Query, reading: IncrementalRangeRead)>()
     /// The ranges that wait for an open range to finish.
     var waiting = Deque<Query>()
@@ -37,7 +37,7 @@ struct OpenRanges {
   private static let partsPerStep = 4
 
   private let bytesPerStep: Int
-  private var lanes = [Lane(), Lane()]
+  private var lanes = [SizeClassQueue(), SizeClassQueue()]
   /// The number of keys read in the current phase of the step.
   private var keysRead = 0
   /// The large responses whose clients are reading, in round-robin order.
@@ -59,7 +59,7 @@ struct OpenRanges {
     _ query: Query, reading keySpace: inout KeySpace, header: ResponseHeader,
     into output: inout MemberOutput
   ) {
-    let lane = keySpace.keysToRead(for: query.request) <= Self.shortKeysMax ? 0 : 1
+    let lane = keySpace.estimatedKeysToScan(for: query.request) <= Self.shortKeysMax ? 0 : 1
     if lanes[lane].open.count < Self.openMax, lanes[lane].waiting.isEmpty {
       start(query, in: lane, &keySpace, header, &output)
     } else {
@@ -73,13 +73,13 @@ struct OpenRanges {
   ) {
     var reading: IncrementalRangeRead
     do throws(KVError) {
-      reading = try keySpace.startRange(
+      reading = try keySpace.startRangeRead(
         query.request, identity: query.read.identity, header: header)
     } catch {
       return output.end(query.read.origin, error.status)
     }
     for _ in 0..<Self.initialSlices where !reading.isFinished {
-      keySpace.continueRange(&reading, keysMax: Self.keysPerSlice)
+      keySpace.continueRangeRead(&reading, keysMax: Self.keysPerSlice)
     }
     keysRead += reading.scannedKeyCount
     guard !reading.isFinished else { return send(reading.response, for: query.read, &output) }
@@ -101,7 +101,7 @@ struct OpenRanges {
           continue
         }
         guard var open = lanes[lane].open.popFirst() else { break }
-        keySpace.continueRange(&open.reading, keysMax: Self.keysPerSlice)
+        keySpace.continueRangeRead(&open.reading, keysMax: Self.keysPerSlice)
         keysRead += Self.keysPerSlice
         if open.reading.isFinished {
           send(open.reading.response, for: open.query.read, &output)
@@ -111,13 +111,13 @@ struct OpenRanges {
       } while keysRead < Self.keysPerMemberStep / busy.count
         && output.reply.buffer.count - firstByte < bytesPerStep / busy.count
     }
-    sendParts(&output)
+    sendLargeResponseParts(&output)
   }
 
   // MARK: - Sending
 
   private mutating func send(
-    _ result: RangeResult, for read: WaitingRead, _ output: inout MemberOutput
+    _ result: IncrementalRangeResponse, for read: WaitingRead, _ output: inout MemberOutput
   ) {
     var result = result
     let origin = read.origin
@@ -132,17 +132,17 @@ struct OpenRanges {
       return sending.append(PendingResponse(origin: origin, result: result, isStream: false))
     }
     let start = output.reply.buffer.count
-    result.write(into: &output.reply.buffer)
+    result.writeNextPart(into: &output.reply.buffer)
     output.respond(to: origin, from: start)
   }
 
   /// Sends one part of each of the next large responses. Each part has its own small buffer, which
   /// the allocator can reuse, whereas a large one would need new pages every time.
-  private mutating func sendParts(_ output: inout MemberOutput) {
+  private mutating func sendLargeResponseParts(_ output: inout MemberOutput) {
     for _ in 0..<min(Self.partsPerStep, sending.count) {
       guard var next = sending.popFirst() else { return }
       var part = ReplyBatch()
-      next.result.write(bytesMax: bytesPerStep / Self.partsPerStep / 2, into: &part.buffer)
+      next.result.writeNextPart(bytesMax: bytesPerStep / Self.partsPerStep / 2, into: &part.buffer)
       if next.isStream {
         let response = part.buffer.take()
         part.buffer.write(bytes: response, field: 1)
@@ -185,7 +185,7 @@ struct OpenRanges {
       for _ in 0..<lanes[lane].open.count {
         guard let open = lanes[lane].open.popFirst() else { break }
         if open.query.read.origin == origin {
-          keySpace.abandonRange(open.reading)
+          keySpace.cancelRangeRead(open.reading)
         } else {
           lanes[lane].open.append(open)
         }
@@ -198,7 +198,7 @@ struct OpenRanges {
   mutating func requeueAll(in keySpace: inout KeySpace) {
     for lane in lanes.indices {
       while let open = lanes[lane].open.popLast() {
-        keySpace.abandonRange(open.reading)
+        keySpace.cancelRangeRead(open.reading)
         lanes[lane].waiting.prepend(open.query)
       }
     }

@@ -167,7 +167,7 @@ enum PeerFrame: Equatable {
       self = try Self.decodeFixedSize(kind, body)
     case .fetch, .chunk, .snapshotExpired:
       do throws(ByteReaderError) {
-        self = try Self.snapshot(kind, body)
+        self = try Self.decodeSnapshotFrame(kind, body)
       } catch {
         throw .malformed
       }
@@ -237,7 +237,7 @@ enum PeerFrame: Equatable {
     }
   }
 
-  private static func snapshot(
+  private static func decodeSnapshotFrame(
     _ kind: Kind, _ body: Bytes
   ) throws(ByteReaderError) -> PeerFrame {
     var reader = ByteReader(body)

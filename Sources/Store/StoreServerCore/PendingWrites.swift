@@ -29,10 +29,10 @@ struct PendingWrites {
     let deadline: Instant
     /// The command and the term in which it was proposed or forwarded. Nil while it is queued, or
     /// if a snapshot may contain its outcome.
-    var sent: Sent?
+    var sent: SentCommand?
   }
 
-  struct Sent {
+  struct SentCommand {
     let term: Term
     let command: KVCommand
   }
@@ -55,24 +55,24 @@ struct PendingWrites {
     return number
   }
 
-  private func position(_ number: UInt64) -> Int? {
+  private func slotIndex(_ number: UInt64) -> Int? {
     guard number >= first, number - first < UInt64(slots.count) else { return nil }
     return Int(number - first)
   }
 
   func contains(_ number: UInt64) -> Bool {
-    guard let position = position(number) else { return false }
+    guard let position = slotIndex(number) else { return false }
     return slots[position] != nil
   }
 
   mutating func setSent(_ command: KVCommand, in term: Term) {
-    guard let position = position(command.request) else { return }
-    slots[position]?.sent = Sent(term: term, command: command)
+    guard let position = slotIndex(command.request) else { return }
+    slots[position]?.sent = SentCommand(term: term, command: command)
   }
 
   /// Marks a command that the leader of `term` rejected as unsent, and returns it.
   mutating func reclaimRejected(_ number: UInt64, in term: Term) -> KVCommand? {
-    guard let position = position(number), let sent = slots[position]?.sent, sent.term == term
+    guard let position = slotIndex(number), let sent = slots[position]?.sent, sent.term == term
     else { return nil }
     slots[position]?.sent = nil
     return sent.command
@@ -95,12 +95,12 @@ struct PendingWrites {
   }
 
   /// Prevents all sent commands from being resent, because an installed snapshot may contain them.
-  mutating func forgetSent() {
+  mutating func disableResending() {
     for position in 0..<slots.count { slots[position]?.sent = nil }
   }
 
   mutating func remove(_ number: UInt64) -> Write? {
-    guard let position = position(number), let write = slots[position].take() else { return nil }
+    guard let position = slotIndex(number), let write = slots[position].take() else { return nil }
     count -= 1
     while !slots.isEmpty, slots[0] == nil {
       _ = slots.popFirst()

@@ -26,14 +26,14 @@ struct ProposalQueue {
   var isEmpty: Bool { commands.isEmpty }
 
   /// Returns the approximate size of a command in a log entry.
-  static func size(_ command: KVCommand) -> Int {
+  static func estimatedSize(_ command: KVCommand) -> Int {
     // The leader adds the full member list to a membership change, so a batch may hold only a few.
     command.body.count + (command.kind == .memberChange ? 256 << 10 : 64)
   }
 
   mutating func add(_ command: consuming KVCommand, at instant: Instant) {
     if since == nil { since = instant }
-    bytes += Self.size(command)
+    bytes += Self.estimatedSize(command)
     commands.append(command)
   }
 
@@ -61,7 +61,7 @@ struct ProposalQueue {
 
   /// Schedules a wake-up, because a slow disk would otherwise delay a single write until the next
   /// tick.
-  mutating func wakeWhenDue(now: Instant, into output: inout MemberOutput) {
+  mutating func scheduleWakeUpForQueuedWrites(now: Instant, into output: inout MemberOutput) {
     guard let since else { return }
     if let wakeTime, wakeTime > now { return }
     let due = since + Self.batchingDelayMax
@@ -84,7 +84,7 @@ struct ProposalQueue {
     var count = 0
     var total = 0
     for command in commands {
-      total += Self.size(command)
+      total += Self.estimatedSize(command)
       if count > 0, total > bytesMax { break }
       count += 1
     }
@@ -92,7 +92,7 @@ struct ProposalQueue {
   }
 
   mutating func removeFirst(_ count: Int) {
-    for index in 0..<count { bytes -= Self.size(commands[index]) }
+    for index in 0..<count { bytes -= Self.estimatedSize(commands[index]) }
     // The caller still holds the array, which a removal in place would copy first.
     commands = Array(commands.dropFirst(count))
     commands.reserveCapacity(min(count, Self.reservedCapacityMax))
@@ -102,7 +102,7 @@ struct ProposalQueue {
   mutating func removeAll(where isRemoved: (KVCommand) -> Bool) {
     deferred.removeAll(where: isRemoved)
     commands.removeAll(where: isRemoved)
-    bytes = commands.reduce(0) { $0 + Self.size($1) }
+    bytes = commands.reduce(0) { $0 + Self.estimatedSize($1) }
     if commands.isEmpty { since = nil }
   }
 }

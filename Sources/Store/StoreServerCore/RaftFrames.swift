@@ -3,11 +3,11 @@ import Raft
 
 /// Encodes Raft messages as frames. Entries that several followers need are encoded once: each
 /// frame has its own header and shares the rest.
-struct RaftFrames {
+struct RaftFrameEncoder {
   /// The encoded entries of the last append in this step.
   private var entries: EncodedEntries?
 
-  mutating func frame(_ message: Message) -> [Bytes] {
+  mutating func encodeFrame(_ message: Message) -> [Bytes] {
     guard case .append(_, let entries, _) = message.body, !entries.isEmpty else {
       return [PeerFrame.raft(message).encoded()]
     }

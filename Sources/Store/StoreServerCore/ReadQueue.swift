@@ -71,14 +71,14 @@ struct ReadQueue {
   private var serving: [WaitingRead] = []
 
   /// Adds a linearizable read.
-  mutating func add(_ read: consuming WaitingRead) {
+  mutating func addLinearizable(_ read: consuming WaitingRead) {
     waiting.append(read)
     count += 1
     addedCount += 1
   }
 
   /// Adds a serializable read.
-  mutating func addReady(_ read: WaitingRead) {
+  mutating func addSerializable(_ read: WaitingRead) {
     ready.append(read)
     count += 1
   }
@@ -96,14 +96,14 @@ struct ReadQueue {
     return context
   }
 
-  mutating func confirm(_ context: ReadContext, at index: LogIndex) {
+  mutating func confirmRound(_ context: ReadContext, at index: LogIndex) {
     for position in 0..<rounds.count where rounds[position].context == context {
       rounds[position].index = index
     }
   }
 
   /// Moves the reads of a failed round to the next round.
-  mutating func retry(_ context: ReadContext) {
+  mutating func retryRound(_ context: ReadContext) {
     for position in 0..<rounds.count where rounds[position].context == context {
       waiting = rounds[position].reads + waiting
       rounds[position].reads = []
@@ -113,7 +113,7 @@ struct ReadQueue {
   }
 
   /// Whether `next` would return a read.
-  func isReady(applied index: LogIndex) -> Bool {
+  func hasReadyRead(applied index: LogIndex) -> Bool {
     if !ready.isEmpty || !serving.isEmpty { return true }
     guard let oldest = rounds.first else { return false }
     if oldest.isFailed { return rounds.count > 1 }

@@ -80,7 +80,7 @@ struct SnapshotReceiver {
   ) {
     guard !isInstalling else { return }
     transfer = Transfer(offered: offered, source: peer)
-    fetchNextChunks(&output)
+    fetchNextSnapshotChunks(&output)
   }
 
   /// Fetches the manifest again, because the source has a newer snapshot.
@@ -89,7 +89,7 @@ struct SnapshotReceiver {
   }
 
   mutating func connected(_ peer: NodeID, into output: inout MemberOutput) {
-    if transfer?.source == peer { fetchNextChunks(&output) }
+    if transfer?.source == peer { fetchNextSnapshotChunks(&output) }
   }
 
   mutating func cancel() { transfer = nil }
@@ -99,12 +99,12 @@ struct SnapshotReceiver {
     transfer?.idleTicks += 1
     guard transfer?.hasAllFiles == false, let idle = transfer?.idleTicks else { return false }
     if idle >= 10 * configuration.electionTicks { return true }
-    if idle % configuration.electionTicks == 0 { fetchNextChunks(&output) }
+    if idle % configuration.electionTicks == 0 { fetchNextSnapshotChunks(&output) }
     transfer?.idleTicks = idle
     return false
   }
 
-  private mutating func fetchNextChunks(_ output: inout MemberOutput) {
+  private mutating func fetchNextSnapshotChunks(_ output: inout MemberOutput) {
     guard !isInstalling, writing.count < Self.writingMax, var next = transfer else { return }
     (next.expectedChunks, next.idleTicks) = (configuration.limits.snapshotChunksInFlight, 0)
     transfer = next
@@ -128,7 +128,7 @@ struct SnapshotReceiver {
     next.expectedChunks -= 1
     let file = UInt64(next.buffer.count) == chunk.total ? next.buffer.take() : nil
     transfer = next
-    if file == nil, next.expectedChunks <= 0 { fetchNextChunks(&output) }
+    if file == nil, next.expectedChunks <= 0 { fetchNextSnapshotChunks(&output) }
     return file
   }
 
@@ -143,7 +143,7 @@ struct SnapshotReceiver {
       transfer?.manifest = manifest
       for id in segments where collected[id] == nil {
         // Retain a local segment now, because a compaction may rewrite it during the transfer.
-        if checkpoint.files.contains(id), let bytes = keySpace.segment(id) {
+        if checkpoint.files.contains(id), let bytes = keySpace.copyOfSegment(id) {
           collected[id] = keySpace.mappedFile(of: id).map { .mapped($0) } ?? .bytes(bytes)
         } else {
           transfer?.missing.append(id)
@@ -156,7 +156,7 @@ struct SnapshotReceiver {
       writing.append(id)
       output.submit(Array(checkpoint.addFile(file, as: id).joined()), .snapshotSegment)
     }
-    if transfer?.hasAllFiles == false { fetchNextChunks(&output) }
+    if transfer?.hasAllFiles == false { fetchNextSnapshotChunks(&output) }
     return true
   }
 
@@ -175,9 +175,9 @@ struct SnapshotReceiver {
     let wasPaused = writing.count == Self.writingMax
     // Encrypted files cannot be memory-mapped.
     if let id = writing.popFirst(), configuration.encryption.current == nil {
-      output.report(.segmentReceived(id, CheckpointManifest.file(id)))
+      output.report(.segmentReceived(id, CheckpointManifest.segmentFilePath(id)))
     }
-    if wasPaused, transfer?.hasAllFiles == false { fetchNextChunks(&output) }
+    if wasPaused, transfer?.hasAllFiles == false { fetchNextSnapshotChunks(&output) }
   }
 
   // MARK: - Installing
@@ -203,8 +203,8 @@ struct SnapshotReceiver {
     restoration.shareDamageReports(with: keySpace)
     while let id = restoration.next {
       switch collected[id] {
-      case .bytes(let bytes): try restoration.add(bytes)
-      case .mapped(let file): try restoration.add(mapped: file)
+      case .bytes(let bytes): try restoration.addSegment(bytes)
+      case .mapped(let file): try restoration.addSegment(mapped: file)
       case nil: throw .wrongSegment(id)
       }
       // The state has copied the bytes.

@@ -3,7 +3,7 @@ public import EtcdAPI
 import Raft
 
 /// The reason why a running member is not ready.
-public enum Stall: Hashable, Sendable {
+public enum StallReason: Hashable, Sendable {
   /// A write to this member's disk is overdue.
   case disk
   /// A write to this member's disk is overdue, and other members can serve its clients.
@@ -34,7 +34,7 @@ struct StallDetector {
     var isLeader: Bool
   }
 
-  private(set) var stall: Stall?
+  private(set) var stall: StallReason?
   private let timeoutTicks: Int
   private var diskRequest: DiskToken?
   private var diskTicks = 0

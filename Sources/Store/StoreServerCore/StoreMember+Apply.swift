@@ -28,7 +28,7 @@ extension StoreMember {
   private mutating func apply(_ entry: Entry) {
     precondition(entry.index == applied.index.next, "entries are applied in order")
     if entry.term > applied.term {
-      requeueLost(before: entry.term)
+      requeueLostWrites(before: entry.term)
       // Cluster time did not advance between leaders, so the new leader's time continues from now.
       appliedAt = now.instant
     }
@@ -73,7 +73,7 @@ extension StoreMember {
       appliedAt = now.instant
       counters.proposalsApplied += UInt64(batch.commands.count)
       if batch.commands.indices.contains(where: { batch.commands[$0].kind == .importing }) {
-        hashCheck.invalidate(before: applied.index)
+        hashCheck.invalidateHashes(before: applied.index)
       }
       keySpace.apply(
         batch, respondingTo: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
@@ -103,9 +103,9 @@ extension StoreMember {
         switch write.client {
         case .unary(let origin): output.reply.items.append(.response(origin, bytes: bytes))
         case .keepAlive(let origin): keepAlives.respond(to: origin, bytes: bytes, into: &output)
-        case .memberChange(let origin, let change): wait(for: .change(change), respondingTo: origin)
+        case .memberChange(let origin, let change): addPendingChange(for: .change(change), respondingTo: origin)
         case .overQuota: endCall(write.client, .noSpace)
-        case .lock(let origin): lockWriteApplied(copyOfReply(bytes), for: origin)
+        case .lock(let origin): handleLockWriteApplied(copyOfReply(bytes), for: origin)
         case .authenticate(let origin, let request):
           enqueueRead(.authenticate(request), origin, nil, isSerializable: true)
         case .system: break
@@ -130,9 +130,9 @@ extension StoreMember {
   }
 
   /// Proposes the writes that no client requests, once per tick. An idle cluster writes nothing.
-  mutating func proposeMaintenance() {
+  mutating func proposeMaintenanceWrites() {
     publishAttributes()
-    seedCertificateRoles()
+    proposeInitialCertificateRoles()
     proposeAutoCompaction()
     guard raft.role == .leader, let milliseconds = clusterClock?.milliseconds(at: leaseClock.now)
     else {
@@ -171,7 +171,7 @@ extension StoreMember {
   /// Proposes the configured certificate roles if the cluster has none. Followers wait first, and
   /// step in because the leader may have no document. Once roles are applied, no member replaces
   /// them automatically.
-  mutating func seedCertificateRoles() {
+  mutating func proposeInitialCertificateRoles() {
     guard lacksCertificateRoles, let document = configuration.certificateRoles,
       raft.leader != nil, !systemProposals.isPending(.roles, pendingWrites)
     else { return }
@@ -188,18 +188,18 @@ extension StoreMember {
   /// Proposes an ordinary Compact, so that all members compact identically. It is harmlessly
   /// rejected if a client has compacted first.
   private mutating func proposeAutoCompaction() {
-    let status = AutoCompaction.Status(
+    let status = AutoCompactor.Status(
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
       mayCompact: clusterClock != nil && !systemProposals.isPending(.compaction, pendingWrites)
         && !keySpace.hasAlarm(.corrupt))
-    guard let revision = autoCompaction.dueRevision(at: now.instant, status) else { return }
+    guard let revision = autoCompaction.revisionToCompact(at: now.instant, status) else { return }
     output.report(.autoCompactionStarted(revision: revision))
     proposeSystemWrite(
       .compaction, .compact, CompactionRequest(revision: revision).encoded, as: .store)
   }
 
   mutating func proposeSystemWrite(
-    _ topic: SystemProposals.Topic, _ kind: KVCommand.Kind, _ body: Bytes,
+    _ topic: SystemProposals.WriteKind, _ kind: KVCommand.Kind, _ body: Bytes,
     as identity: ClientIdentity? = nil
   ) {
     systemProposals.record(topic, number: pendingWrites.nextNumber)

@@ -8,7 +8,7 @@ extension StoreMember {
   /// Requests a read index from the leader, and releases the waiting requests once it is applied.
   mutating func advanceCatchUp() {
     guard !catchUp.isComplete else { return }
-    if raft.leader != nil, catchUp.startRead() { stepRaft(.read(CatchUp.context)) }
+    if raft.leader != nil, catchUp.startRead() { stepRaft(.read(StartupCatchUp.context)) }
     guard
       catchUp.complete(
         ifReached: applied.index, timeoutTicks: configuration.electionTicks,
@@ -17,9 +17,9 @@ extension StoreMember {
     // Propose these now instead of at the next tick, because a new cluster is not usable without
     // them.
     publishAttributes()
-    seedCertificateRoles()
-    releaseHeldWrites()
-    for read in catchUp.takeReads() { reads.addReady(read) }
+    proposeInitialCertificateRoles()
+    retryWritesAwaitingFormatCheck()
+    for read in catchUp.takeReads() { reads.addSerializable(read) }
     while let watch = catchUp.takeNextWatch() {
       do throws(KVError) {
         try handleWatch(watch.origin, watch.identity, watch.body)
@@ -39,7 +39,7 @@ extension StoreMember {
   ///
   /// Operators need the status of a member that cannot join. But the clients of a member that does
   /// join should not see revision 1, so a new member waits almost as long as a request may take.
-  func servesEarly(_ query: WaitingRead.Query) -> Bool {
+  func canServeBeforeCatchUp(_ query: WaitingRead.Query) -> Bool {
     if case .members = query { return true }
     guard case .status = query else { return false }
     let delay = configuration.requestTimeout - configuration.electionTimeout
@@ -52,8 +52,8 @@ extension StoreMember {
     for read in catchUp.takeReads() {
       if read.deadline <= now.instant {
         expire(read)
-      } else if servesEarly(read.query) {
-        reads.addReady(read)
+      } else if canServeBeforeCatchUp(read.query) {
+        reads.addSerializable(read)
       } else {
         catchUp.hold(read)
       }

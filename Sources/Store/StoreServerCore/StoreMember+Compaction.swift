@@ -13,7 +13,7 @@ extension StoreMember {
 
   mutating func continueCompaction() {
     if isCompactionDue {
-      keySpace.compactSlice(
+      keySpace.advanceCompaction(
         bytesMax: configuration.limits.compactionBytesPerStep,
         leavesHoles: membership.commonFormat >= Self.formatWithHoles)
       if !keySpace.hasPendingCompaction { finishCompaction() }

@@ -6,7 +6,7 @@ import Raft
 /// Raft would first wait for an election timeout, which would delay a restarted cluster by a second
 /// or two. A pre-vote does not disrupt an existing leader (thesis §9.6), so campaigning early is
 /// safe.
-struct EarlyCampaign {
+struct StartupElection {
   /// The term at startup. A later term means that an election is in progress and must not be
   /// disrupted.
   let term: Term
@@ -14,13 +14,13 @@ struct EarlyCampaign {
 }
 
 extension StoreMember {
-  mutating func startEarlyCampaign() {
+  mutating func beginStartupElection() {
     let timeout = configuration.electionTimeout
-    earlyCampaign = EarlyCampaign(term: raft.term, end: now.instant + timeout)
-    campaignEarly()
+    earlyCampaign = StartupElection(term: raft.term, end: now.instant + timeout)
+    campaignDuringStartup()
   }
 
-  mutating func campaignEarly() {
+  mutating func campaignDuringStartup() {
     guard let early = earlyCampaign else { return }
     guard raft.leader == nil, raft.term == early.term, now.instant < early.end else {
       return earlyCampaign = nil

@@ -14,8 +14,8 @@ extension StoreMember {
     let command = KVCommand(
       kind: kind, origin: configuration.id, request: number, identity: identity, body: body)
     if kind == .auth || (identity?.user != nil && !keySpace.isAuthUsed) {
-      return enqueueIfSupported(
-        HeldWrite(command: command, until: now.instant + configuration.electionTimeout * 3))
+      return enqueueIfFormatSupported(
+        WriteAwaitingFormatCheck(command: command, until: now.instant + configuration.electionTimeout * 3))
     }
     proposalQueue.add(command, at: now.instant)
   }
@@ -28,23 +28,23 @@ extension StoreMember {
   }
 
   /// Proposes the queued writes, or forwards them to the leader.
-  mutating func dispatchWrites() {
+  mutating func proposeOrForwardWrites() {
     guard !proposalQueue.isEmpty else { return }
     if raft.role == .leader {
       guard clusterClock != nil else { return }
-      if !log.isWriting || proposalQueue.isDue(at: now.instant) { return proposeQueued() }
-      proposalQueue.wakeWhenDue(now: now.instant, into: &output)
+      if !log.isWriting || proposalQueue.isDue(at: now.instant) { return proposeQueuedWrites() }
+      proposalQueue.scheduleWakeUpForQueuedWrites(now: now.instant, into: &output)
     } else if let leader = raft.leader {
-      forwardQueued(to: leader)
+      forwardQueuedWrites(to: leader)
     }
   }
 
-  private mutating func proposeQueued() {
+  private mutating func proposeQueuedWrites() {
     while !proposalQueue.isEmpty {
       var commands = proposalQueue.prefix(bytesMax: configuration.limits.batchBytesMax)
       let count = commands.count
       if commands.contains(where: { $0.kind.format > 1 }) {
-        commands = commands.compactMap { validated($0) }
+        commands = commands.compactMap { addingMembershipVerdict($0) }
       }
       guard proposeBatch(commands) else { return }
       proposalQueue.removeFirst(count)
@@ -56,9 +56,9 @@ extension StoreMember {
   mutating func proposeBatch(_ commands: [KVCommand]) -> Bool {
     guard let milliseconds = clusterClock?.milliseconds(at: leaseClock.now) else { return false }
     let batch = CommandBatch(
-      clusterMilliseconds: milliseconds, wallTime: now.wall, commands: usingReserve(commands))
+      clusterMilliseconds: milliseconds, wallTime: now.wall, commands: suspendingAlarmForReservedSpace(commands))
     var buffer = ByteBuffer(
-      capacity: commands.reduce(32) { $0 + ProposalQueue.size($1) })
+      capacity: commands.reduce(32) { $0 + ProposalQueue.estimatedSize($1) })
     batch.encode(into: &buffer)
     var raftEffects: [RaftEffect] = []
     do throws(ProposalError) {
@@ -76,7 +76,7 @@ extension StoreMember {
     return true
   }
 
-  private mutating func forwardQueued(to leader: NodeID) {
+  private mutating func forwardQueuedWrites(to leader: NodeID) {
     while !proposalQueue.isEmpty {
       let commands = proposalQueue.prefix(bytesMax: configuration.limits.batchBytesMax)
       for index in commands.indices { pendingWrites.setSent(commands[index], in: raft.term) }
@@ -89,7 +89,7 @@ extension StoreMember {
 
   /// Queues a follower's writes if this member is the leader in their term and has capacity.
   /// Otherwise rejects them.
-  mutating func handleForwarded(_ commands: [KVCommand], from peer: NodeID, in term: Term) {
+  mutating func handleForwardedWrites(_ commands: [KVCommand], from peer: NodeID, in term: Term) {
     let areAllFromPeer = commands.allSatisfy { $0.origin == peer }
     let fromPeer = areAllFromPeer ? commands : commands.filter { $0.origin == peer }
     guard raft.role == .leader, raft.term == term,
@@ -103,7 +103,7 @@ extension StoreMember {
 
   /// Requeues the writes of earlier terms that are not in the log, because they can never be
   /// committed.
-  mutating func requeueLost(before term: Term) {
+  mutating func requeueLostWrites(before term: Term) {
     for command in pendingWrites.reclaimLost(before: term) {
       proposalQueue.add(command, at: now.instant)
     }

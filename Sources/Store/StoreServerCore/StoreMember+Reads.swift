@@ -47,12 +47,12 @@ extension StoreMember {
     let start = output.reply.buffer.count
     do throws(KVError) {
       guard case .rangeStream = read.query else {
-        try keySpace.range(
+        try keySpace.writeRangeResponse(
           request, identity: read.identity, header: header, into: &output.reply.buffer)
         return output.respond(to: read.origin, from: start)
       }
       var response = ByteBuffer()
-      try keySpace.range(request, identity: read.identity, header: header, into: &response)
+      try keySpace.writeRangeResponse(request, identity: read.identity, header: header, into: &response)
       output.reply.buffer.write(bytes: response.take(), field: 1)
       output.reply.items.append(.message(read.origin, bytes: start..<output.reply.buffer.count))
       output.end(read.origin, .ok)
@@ -70,25 +70,25 @@ extension StoreMember {
         preconditionFailure("these are answered elsewhere")
       case .transaction(let request):
         counters.readOnlyTransactions += 1
-        try keySpace.readOnlyTransaction(
+        try keySpace.writeReadOnlyTxnResponse(
           request, identity: read.identity, header: header, into: &output.reply.buffer)
       case .leaseTimeToLive(let request):
-        try keySpace.leaseTimeToLive(
+        try keySpace.writeLeaseTimeToLiveResponse(
           request, identity: read.identity, clusterMilliseconds: estimatedMilliseconds,
           header: header, into: &output.reply.buffer)
       case .leases:
-        try keySpace.leaseLeases(
+        try keySpace.writeLeaseListResponse(
           identity: read.identity, header: header, into: &output.reply.buffer)
       case .alarms(let request):
         // etcd lists alarms through its log, which `etcdctl endpoint health` relies on.
         if let stall = stalls.stall { return output.end(read.origin, stall.status) }
-        try keySpace.alarms(
+        try keySpace.writeAlarmResponse(
           request, adding: peerAlarms, identity: read.identity, header: header,
           into: &output.reply.buffer)
       case .members:
         memberListResponse.encode(into: &output.reply.buffer)
       case .certificateRoles:
-        try keySpace.certificateRolesGet(
+        try keySpace.writeCertificateRolesResponse(
           identity: read.identity, header: header, into: &output.reply.buffer)
       case .hashKV(let request):
         return hashes.add(
@@ -99,7 +99,7 @@ extension StoreMember {
         guard !backups.isFull else { return output.end(read.origin, .tooManyRequests) }
         return backups.add(try keySpace.startBackup(identity: read.identity), for: read.origin)
       case .auth(let query):
-        try keySpace.respond(
+        try keySpace.writeAuthResponse(
           query, identity: read.identity, header: header, into: &output.reply.buffer)
       case .authenticate(let request): return try startAuthentication(request, for: read.origin)
       case .password(let job): return try startPasswordHashing(job, for: read)

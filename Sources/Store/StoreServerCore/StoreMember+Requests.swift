@@ -35,95 +35,95 @@ extension StoreMember {
 
   /// Validates a request and queues it, or rejects it.
   private mutating func handleRequest(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) {
     // An import must fit etcd's largest put plus its revisions.
     let allowance = method == .importApply ? 1 << 10 : 0
     guard body.count <= configuration.limits.requestBytesMax + allowance,
       body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
     else {
-      reject(origin, method, .requestTooLarge)
+      rejectRequest(origin, method, .requestTooLarge)
       return
     }
     // Until the certificate roles are applied, the store would allow every request.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
-      reject(origin, method, .noLeader)
+      rejectRequest(origin, method, .noLeader)
       return
     }
     if isFull, method != .status {
-      reject(origin, method, .tooManyRequests)
+      rejectRequest(origin, method, .tooManyRequests)
       return
     }
     do throws(KVError) {
-      try dispatch(origin, method, identity, body)
+      try dispatchRequest(origin, method, identity, body)
     } catch {
-      reject(origin, method, error.status)
+      rejectRequest(origin, method, error.status)
     }
   }
 
-  private mutating func reject(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
+  private mutating func rejectRequest(_ origin: RequestOrigin, _ method: RPCMethod, _ status: EtcdStatus) {
     if method == .watch { return endWatches(origin, status) }
     if method == .leaseKeepAlive { return keepAlives.end(origin, status, into: &output) }
     output.end(origin, status)
   }
 
-  private mutating func dispatch(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+  private mutating func dispatchRequest(
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     switch method {
     case .range, .rangeStream:
-      let request = try RequestCheck.range(body)
+      let request = try RequestValidator.decodeValidRange(body)
       counters.ranges += 1
       let query = method == .range ? WaitingRead.Query(request) : .rangeStream(request)
       enqueueRead(query, origin, identity, isSerializable: request.serializable)
     case .put:
-      _ = try RequestCheck.put(body)
+      _ = try RequestValidator.decodeValidPut(body)
       try proposePut(.put, body, identity, for: .unary(origin))
     case .deleteRange:
-      _ = try RequestCheck.deleteRange(body)
+      _ = try RequestValidator.decodeValidDeleteRange(body)
       propose(.deleteRange, body, identity, for: .unary(origin))
     case .transaction: try handleTransaction(origin, identity, body)
     case .compact:
-      _ = try RequestCheck.decode(body, as: CompactionRequest.self)
+      _ = try RequestValidator.decode(body, as: CompactionRequest.self)
       propose(.compact, body, identity, for: .unary(origin))
     case .watch:
       guard !catchUp.isComplete else { return try handleWatch(origin, identity, body) }
-      catchUp.hold(CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
+      catchUp.hold(StartupCatchUp.HeldWatch(origin: origin, identity: identity, body: body))
     case .leaseGrant:
-      let request = try RequestCheck.leaseGrant(
+      let request = try RequestValidator.prepareLeaseGrant(
         body, ttlMin: configuration.limits.leaseSecondsMin, chosenID: unusedLeaseID())
       try proposePut(.leaseGrant, request.encoded, identity, for: .unary(origin))
     case .leaseRevoke:
-      _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
+      _ = try RequestValidator.decode(body, as: LeaseRevokeRequest.self)
       propose(.leaseRevoke, body, identity, for: .unary(origin))
     case .leaseKeepAlive:
-      _ = try RequestCheck.decode(body, as: LeaseKeepAliveRequest.self)
+      _ = try RequestValidator.decode(body, as: LeaseKeepAliveRequest.self)
       keepAlives.addRenewal(for: origin)
       propose(.leaseRenew, body, identity, for: .keepAlive(origin))
     case .leaseTimeToLive:
-      enqueueRead(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
+      enqueueRead(.leaseTimeToLive(try RequestValidator.decode(body)), origin, identity)
     case .leaseLeases: enqueueRead(.leases, origin, identity)
     case .memberList:
-      let request: MemberListRequest = try RequestCheck.decode(body)
+      let request: MemberListRequest = try RequestValidator.decode(body)
       enqueueRead(.members, origin, identity, isSerializable: !request.linearizable)
     case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
       try handleMemberChange(origin, method, identity, body)
     case .moveLeader: try handleMoveLeader(origin, identity, body)
     case .alarm:
-      let request = try RequestCheck.decode(body, as: AlarmRequest.self)
+      let request = try RequestValidator.decode(body, as: AlarmRequest.self)
       guard request.action != .get else { return enqueueRead(.alarms(request), origin, identity) }
       propose(.alarm, body, identity, for: .unary(origin))
     case .status: enqueueRead(.status, origin, identity, isSerializable: true)
     case .hash: enqueueRead(.hash, origin, identity, isSerializable: true)
     case .hashKV:
-      enqueueRead(.hashKV(try RequestCheck.decode(body)), origin, identity, isSerializable: true)
+      enqueueRead(.hashKV(try RequestValidator.decode(body)), origin, identity, isSerializable: true)
     case .snapshot: enqueueRead(.backup, origin, identity, isSerializable: true)
     case .defragment: enqueueRead(.defragment, origin, identity, isSerializable: true)
-    case .downgrade: enqueueRead(.downgrade(try RequestCheck.decode(body)), origin, identity)
+    case .downgrade: enqueueRead(.downgrade(try RequestValidator.decode(body)), origin, identity)
     case .certificateRolesGet: enqueueRead(.certificateRoles, origin, identity)
     case .certificateRolesApply:
-      let request = try RequestCheck.decode(body, as: CertificateRolesApplyRequest.self)
-      try RequestCheck.certificateRoles(request.document)
+      let request = try RequestValidator.decode(body, as: CertificateRolesApplyRequest.self)
+      try RequestValidator.validateCertificateRoles(request.document)
       propose(.certificateRoles, request.document, identity, for: .unary(origin))
     case .importApply:
       try keySpace.authorize(.administrator, identity)
@@ -141,9 +141,9 @@ extension StoreMember {
   private mutating func handleTransaction(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
-    let request = try RequestCheck.transaction(
+    let request = try RequestValidator.decodeValidTransaction(
       body, operationsMax: configuration.limits.transactionOperationsMax)
-    try keySpace.checkScans(of: request)
+    try keySpace.checkScanLimit(of: request)
     if request.isReadOnly {
       enqueueRead(.transaction(request), origin, identity, isSerializable: request.isSerializable)
     } else if request.mayPut {
@@ -163,9 +163,9 @@ extension StoreMember {
     let read = WaitingRead(
       origin: origin, identity: identity, query: query, deadline: requestDeadline)
     if !isSerializable {
-      reads.add(read)
-    } else if catchUp.isComplete || servesEarly(query) {
-      reads.addReady(read)
+      reads.addLinearizable(read)
+    } else if catchUp.isComplete || canServeBeforeCatchUp(query) {
+      reads.addSerializable(read)
     } else {
       catchUp.hold(read)
     }

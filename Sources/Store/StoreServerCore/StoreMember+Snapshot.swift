@@ -5,13 +5,13 @@ import WAL
 
 extension StoreMember {
   /// Responds to a fetch request with some chunks of the latest checkpoint.
-  mutating func serveFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID) {
+  mutating func serveSnapshotFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID) {
     guard
       let content = checkpoint.serve(file, of: snapshot, from: keySpace, applied: applied.index),
       offset < UInt64(content.count)
     else { return output.send(.snapshotExpired(snapshot: snapshot), to: peer) }
     let index = checkpoint.stored.snapshot.last.index
-    for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
+    for frame in configuration.limits.snapshotChunkFrames(of: content, named: file, from: offset, in: index) {
       output.send(frame, to: peer)
     }
   }
@@ -23,7 +23,7 @@ extension StoreMember {
   }
 
   /// Replaces the memory of a received segment with its file. The installation verifies the file.
-  public mutating func mapReceived(_ id: SegmentID, to file: any MappedFile) {
+  public mutating func mapReceivedSegment(_ id: SegmentID, to file: any MappedFile) {
     snapshots.map(id, to: file)
   }
 
@@ -39,7 +39,7 @@ extension StoreMember {
   }
 
   /// Replaces the state with the snapshot, now that its manifest is durable.
-  mutating func snapshotManifestWritten() {
+  mutating func handleSnapshotManifestWritten() {
     guard let manifest = snapshots.manifest else {
       preconditionFailure("installed without a manifest")
     }
@@ -57,12 +57,12 @@ extension StoreMember {
       guard case .wrongSegment(let id) = error, snapshots.isMapped(id) else {
         return output.stop(.undecodable(snapshot.last.index))
       }
-      return output.stop(.damaged(CheckpointManifest.file(id)))
+      return output.stop(.damaged(CheckpointManifest.segmentFilePath(id)))
     }
     snapshots = SnapshotReceiver(configuration)
     if snapshot.last.index <= applied.index {
       // The member has caught up from the log, so treat the snapshot as an ordinary checkpoint.
-      adoptCheckpoint(stored)
+      setCurrentCheckpoint(stored)
       stepRaft(.snapshotRejected)
       stepRaft(.compacted(through: snapshot.last.index))
       return
@@ -70,16 +70,16 @@ extension StoreMember {
     ranges.requeueAll(in: &keySpace)
     // Watches continue in the new state without a gap, or are cancelled.
     swap(&installed, &keySpace)
-    hashCheck.invalidate(before: snapshot.last.index)
-    keySpace.adoptWatches(of: &installed)
+    hashCheck.invalidateHashes(before: snapshot.last.index)
+    keySpace.takeOverWatches(of: &installed)
     keySpace.counters = installed.counters
-    pendingWrites.forgetSent()
+    pendingWrites.disableResending()
     applied = snapshot.last
     appliedAt = now.instant
     membership.configuration = snapshot.configuration
     membership.isChanged = true
     log.reset(to: snapshot.last)
-    adoptCheckpoint(stored)
+    setCurrentCheckpoint(stored)
     checkpoint.measureLogGrowth(from: log.flushedBytes)
     stepRaft(.snapshotInstalled(snapshot))
     output.report(.snapshotInstalled(snapshot.last.index))
@@ -90,7 +90,7 @@ extension StoreMember {
     stepRaft(.snapshotRejected)
   }
 
-  mutating func tickSnapshot() {
+  mutating func tickSnapshotTransfer() {
     checkpoint.tick()
     let hasTimedOut = snapshots.tick(into: &output)
     if hasTimedOut { rejectSnapshot() } else { installSnapshot() }
@@ -99,7 +99,7 @@ extension StoreMember {
 
 extension MemberLimits {
   /// Returns the frames that respond to one `PeerFrame.fetch`.
-  func chunks(of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex)
+  func snapshotChunkFrames(of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex)
     -> [PeerFrame]
   {
     stride(from: Int(clamping: offset), to: content.count, by: snapshotChunkBytes).prefix(

@@ -7,11 +7,11 @@ extension StoreMember {
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     handleWatchRequest(
-      try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
+      try RequestValidator.decode(body, as: WatchRequest.self), for: origin, as: identity)
   }
 
   /// Opens a watch for a call of the Lock or Election service.
-  mutating func watch(
+  mutating func openLockWatch(
     _ request: WatchCreateRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
     handleWatchRequest(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
@@ -21,8 +21,8 @@ extension StoreMember {
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
     let stream = watchStreams.open(origin)
-    writeWatches { member, responses in
-      member.keySpace.watch(
+    withWatchOutput { member, responses in
+      member.keySpace.handleWatchRequest(
         stream: stream, request: request, identity: identity, now: member.now.instant,
         header: member.header, into: &responses)
     }
@@ -41,22 +41,22 @@ extension StoreMember {
   }
 
   /// Sends events to watchers, up to the limit for one step.
-  mutating func pumpWatches() {
+  mutating func deliverWatchEvents() {
     guard keySpace.watchStreamCount > 0 else {
       isWatchBacklogged = false
       return
     }
     let limits = configuration.limits
     keySpace.watchFragmentBytes = limits.requestBytesMax
-    writeWatches { member, responses in
-      member.isWatchBacklogged = member.keySpace.pumpWatches(
+    withWatchOutput { member, responses in
+      member.isWatchBacklogged = member.keySpace.deliverWatchEvents(
         bytesMax: limits.watchBytesPerStep, now: member.now.instant,
         progressPeriod: limits.watchProgressPeriod, header: member.header, into: &responses)
     }
   }
 
   /// Lets the key space append watch responses directly to the reply buffer, without a copy.
-  private mutating func writeWatches(
+  private mutating func withWatchOutput(
     _ body: (inout StoreMember, inout WatchOutput) -> Void
   ) {
     var responses = WatchOutput()
@@ -67,7 +67,7 @@ extension StoreMember {
     for item in responses.items {
       guard let origin = watchStreams.origin(of: item.stream) else { continue }
       if !lockCalls.isEmpty, lockCalls[origin] != nil {
-        lockWatchResponded(copyOfReply(item.bytes), for: origin)
+        handleLockWatchResponse(copyOfReply(item.bytes), for: origin)
       } else {
         output.reply.items.append(.message(origin, bytes: item.bytes))
       }

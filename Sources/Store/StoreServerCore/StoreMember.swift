@@ -30,7 +30,7 @@ public struct StoreMember: ~Copyable, Core {
   var applied: EntryID
   /// When the last batch was applied. The cluster time does not include the time since then.
   var appliedAt: Instant
-  var now: Moment
+  var now: ClockReading
   /// The deadline of requests that arrive in the current step.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
   /// Whether the current step has had a tick, so that timeouts must be checked.
@@ -44,18 +44,18 @@ public struct StoreMember: ~Copyable, Core {
   // Writes.
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
-  var heldWrites: [HeldWrite] = []
-  var forwards: ForwardTracker
+  var heldWrites: [WriteAwaitingFormatCheck] = []
+  var forwards: ForwardedWriteTracker
   var systemProposals = SystemProposals()
-  var autoCompaction: AutoCompaction
+  var autoCompaction: AutoCompactor
   var nodeQuotas = NodeQuotas()
   /// The cluster clock, which is set while this member is the leader and may propose.
   var clusterClock: ClusterClock?
-  var leaseClock = LeaseClock()
+  var leaseClock = LeaseExpiryClock()
 
   // Reads and streams.
   var reads = ReadQueue()
-  var ranges: OpenRanges
+  var ranges: RangeReadsInProgress
   var backups = OpenBackups()
   var hashes = OpenHashes()
   var watchStreams = WatchStreams()
@@ -73,17 +73,17 @@ public struct StoreMember: ~Copyable, Core {
   var membership: MembershipState
   var checkpoint: Checkpointer
   var snapshots: SnapshotReceiver
-  private var raftFrames = RaftFrames()
+  private var raftFrames = RaftFrameEncoder()
   private var heldMessages = HeldMessages()
   /// The entry of the last `AppliedMark` that was emitted.
   private var lastMarked = EntryID.zero
 
   // Startup and health checks.
-  var catchUp: CatchUp
-  var earlyCampaign: EarlyCampaign?
+  var catchUp: StartupCatchUp
+  var earlyCampaign: StartupElection?
   var bootstrapCheck: BootstrapCheck
   var rollbackDetector: RollbackDetector
-  var hashCheck = HashCheck()
+  var hashCheck = HashCheckState()
   var stalls: StallDetector
   var damagedPeers: [NodeID] = []
 
@@ -91,7 +91,7 @@ public struct StoreMember: ~Copyable, Core {
 
   /// Handles the events and appends the resulting effects. Does nothing after a `.stop` effect.
   public mutating func step(
-    _ events: [MemberEvent], at moment: Moment, into effects: inout [MemberEffect]
+    _ events: [MemberEvent], at moment: ClockReading, into effects: inout [MemberEffect]
   ) {
     guard !output.isStopped else { return }
     now = moment
@@ -103,14 +103,14 @@ public struct StoreMember: ~Copyable, Core {
     for event in events where !output.isStopped { handle(event) }
     finishStep()
     if let segment = keySpace.damagedSegment {
-      output.discardStep(stoppingFor: .damaged(CheckpointManifest.file(segment)))
+      output.discardStep(stoppingFor: .damaged(CheckpointManifest.segmentFilePath(segment)))
     }
     output.endStep(into: &effects)
   }
 
   private mutating func handle(_ event: MemberEvent) {
     switch event {
-    case .started: startEarlyCampaign()
+    case .started: beginStartupElection()
     case .tick: tick()
     case .resume: break
     case .client(let event): handleClientEvent(event)
@@ -119,9 +119,9 @@ public struct StoreMember: ~Copyable, Core {
       exchangeWatermarks(with: peer)
       sendMemberList(to: peer)
       snapshots.connected(peer, into: &output)
-      campaignEarly()
+      campaignDuringStartup()
     case .disconnected(let peer):
-      membership.liveness.disconnected(peer)
+      membership.liveness.recordDisconnect(peer)
       stepRaft(.disconnected(peer))
       // Save the watermarks at the next tick, after the more urgent writes of an election.
       rollbackDetector.scheduleWrite(at: now.instant)
@@ -130,11 +130,11 @@ public struct StoreMember: ~Copyable, Core {
     case .replacementRequested(let peer):
       raiseAlarm(forDamaged: peer)
       proposeReplacement(of: peer)
-    case .verificationFailed(let file): fileFailedVerification(file)
+    case .verificationFailed(let file): handleVerificationFailure(file)
     case .diskFailed(_, .notFound(let file)): output.stop(.damaged(file))
-    case .diskCompleted(let token): diskCompleted(token)
+    case .diskCompleted(let token): handleDiskCompletion(token)
     case .diskFailed(_, let error):
-      log.failed()
+      log.recordFlushFailed()
       output.stop(.disk(error))
     case .transferLeadership: transferLeadership()
     }
@@ -145,7 +145,7 @@ public struct StoreMember: ~Copyable, Core {
   public var hasBacklog: Bool {
     !output.isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
-        || reads.isReady(applied: applied.index) || ranges.hasWork || hashes.count > 0
+        || reads.hasReadyRead(applied: applied.index) || ranges.hasWork || hashes.count > 0
         || isWatchBacklogged || isCompactionDue || backups.hasWork
         || hashCheck.hasWork || hasLateRequests)
   }
@@ -155,7 +155,7 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
-    output.emit(.mark(AppliedMark(applied)))
+    output.emit(.mark(AppliedEntryMark(applied)))
   }
 
   private mutating func tick() {
@@ -163,15 +163,15 @@ public struct StoreMember: ~Copyable, Core {
     // No event signals that a learner has caught up or a peer is back, so check at every tick.
     if membership.memberList.version > 0 { membership.isChanged = true }
     stepRaft(.tick)
-    campaignEarly()
+    campaignDuringStartup()
     isExpiryDue = true
     backups.expire(at: now.instant, into: &output)
     proposalQueue.requeueDeferred(at: now.instant)
-    releaseHeldWrites()
+    retryWritesAwaitingFormatCheck()
     detectStalls()
     tickCatchUp()
-    proposeMaintenance()
-    tickSnapshot()
+    proposeMaintenanceWrites()
+    tickSnapshotTransfer()
     if raft.durableIndex > .zero { bootstrapCheck.finish() }
     bootstrapCheck.query(membership.memberList.members, except: configuration.id, into: &output)
     tickHashCheck()
@@ -191,13 +191,13 @@ public struct StoreMember: ~Copyable, Core {
     isExpiryDue = false
     if !keySpace.isApplying { advanceCatchUp() }
     emitAppliedMark()
-    advanceMembership()
-    dispatchWrites()
+    updateMembershipState()
+    proposeOrForwardWrites()
     startReadRounds()
     flushLog()
     // During a long deletion only Raft continues, so that a leader stays the leader.
     let queued = (pendingWrites.nextNumber, reads.addedCount)
-    if !keySpace.isApplying { serveKeySpace() }
+    if !keySpace.isApplying { advanceKeySpaceWork() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
     output.flushReply()
     raftFrames.clearCache()
@@ -205,13 +205,13 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   /// Does one step's share of all work that reads the key space.
-  private mutating func serveKeySpace() {
+  private mutating func advanceKeySpaceWork() {
     serveReads()
     hashes.advance(bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
     backups.advance(storageVersion: configuration.storageVersion, into: &output)
     continueCompaction()
     advanceCheckpoint()
-    pumpWatches()
+    deliverWatchEvents()
   }
 
   // MARK: - Raft
@@ -232,9 +232,9 @@ public struct StoreMember: ~Copyable, Core {
             sequence: request.sequence, hardState: request.hardState,
             entries: configuration.encrypted(request.entries)))
       case .send(let message):
-        output.emit(.send(raftFrames.frame(message), to: message.to))
+        output.emit(.send(raftFrames.encodeFrame(message), to: message.to))
       case .sendAfterPersist(let message):
-        heldMessages.send(raftFrames.frame(message), to: message.to, into: &output)
+        heldMessages.send(raftFrames.encodeFrame(message), to: message.to, into: &output)
       case .committed:
         // Committed entries are applied at the end of the step, in slices.
         break
@@ -243,11 +243,11 @@ public struct StoreMember: ~Copyable, Core {
       case .readReady(let context, let index):
         catchUp.recordLeaderIndex(index)
         let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
-        if context != CatchUp.context { reads.confirm(context, at: index) }
-      case .readFailed(CatchUp.context): catchUp.readFailed()
+        if context != StartupCatchUp.context { reads.confirmRound(context, at: index) }
+      case .readFailed(StartupCatchUp.context): catchUp.readFailed()
       case .readFailed(let context):
         counters.readsRetried += 1
-        reads.retry(context)
+        reads.retryRound(context)
       case .sendSnapshot(let metadata, let peer):
         // The peer fetches the data, and Raft repeats the offer until it is installed.
         output.report(.snapshotOffered(to: peer, metadata.last.index))
@@ -261,7 +261,7 @@ public struct StoreMember: ~Copyable, Core {
     output.report(.roleChanged(change))
     counters.observe(leader: change.leader)
     clusterClock = nil
-    if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
+    if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLostWrites(before: change.term) }
     // Forwarded writes are valid only for the term in which they were sent.
     proposalQueue.rejectForwarded(to: configuration.id, into: &output)
   }
@@ -278,10 +278,10 @@ public struct StoreMember: ~Copyable, Core {
       if frame != .removed { output.send(.removed, to: peer) }
       return
     }
-    membership.liveness.received(from: peer)
+    membership.liveness.recordMessage(from: peer)
     switch frame {
     case .raft(let message):
-      guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
+      guard message.from == peer, message.to == configuration.id, entriesFitInLogSegment(message) else { return }
       clearAlarm(forDamaged: peer)
       guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
         return output.send(.bootstrapCheck, to: peer)
@@ -295,7 +295,7 @@ public struct StoreMember: ~Copyable, Core {
       stepRaft(.received(message))
     case .forward(let incarnation, let number, let term, let commands):
       guard forwards.accept(peer, incarnation: incarnation, number: number) else { return }
-      handleForwarded(commands, from: peer, in: term)
+      handleForwardedWrites(commands, from: peer, in: term)
     case .forwardRejected(let term, let requests):
       for request in requests {
         if let command = pendingWrites.reclaimRejected(request, in: term) {
@@ -303,7 +303,7 @@ public struct StoreMember: ~Copyable, Core {
         }
       }
     case .fetch(let snapshot, let file, let offset):
-      serveFetch(snapshot: snapshot, file: file, offset: offset, to: peer)
+      serveSnapshotFetch(snapshot: snapshot, file: file, offset: offset, to: peer)
     case .chunk(let snapshot, let file, let offset, let total, let bytes):
       receiveChunk(
         SnapshotChunk(snapshot: snapshot, file: file, offset: offset, total: total, bytes: bytes),
@@ -330,9 +330,9 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   /// Whether all entries fit in a log segment. If not, the peer has different limits.
-  private func fitsLog(_ message: Message) -> Bool {
+  private func entriesFitInLogSegment(_ message: Message) -> Bool {
     guard case .append(_, let entries, _) = message.body else { return true }
-    let bytesMax = log.configuration.entryBytesMax - Encryption.overheadBytesMax
+    let bytesMax = log.configuration.entryBytesMax - EncryptionAtRest.overheadBytesMax
     return entries.allSatisfy { $0.payload.count <= bytesMax }
   }
 
@@ -343,35 +343,35 @@ public struct StoreMember: ~Copyable, Core {
     guard !log.isWriting else { return }
     do throws(WALError) {
       guard var operations = try log.flush() else { return }
-      operations.append(LogEnd.update(to: log.end))
+      operations.append(LogEndFile.updateOperation(to: log.end))
       output.submit(operations, .log)
-      prepareSpare()
+      prepareSpareLogSegment()
     } catch {
       preconditionFailure("a member whose log failed has stopped")
     }
   }
 
   /// Submits the next write of a spare segment, if one is needed.
-  private mutating func prepareSpare() {
-    if let operations = log.prepareSpare() { output.submit(operations, .spare) }
+  private mutating func prepareSpareLogSegment() {
+    if let operations = log.prepareSpareSegment() { output.submit(operations, .spare) }
   }
 
-  private mutating func diskCompleted(_ token: DiskToken) {
+  private mutating func handleDiskCompletion(_ token: DiskToken) {
     switch output.completeSubmission(token) {
     case .log:
       rollbackDetector.recordDurable(log.hardState.term)
-      if let sequence = log.completed() {
+      if let sequence = log.recordFlushCompleted() {
         heldMessages.persistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))
       }
     case .spare:
-      log.sparePrepared()
-      prepareSpare()
+      log.recordSparePrepared()
+      prepareSpareLogSegment()
     case .checkpoint: handleCheckpointWrite()
     case .snapshotSegment:
       snapshots.segmentWritten(into: &output)
       installSnapshot()
-    case .snapshotManifest: snapshotManifestWritten()
+    case .snapshotManifest: handleSnapshotManifestWritten()
     case .housekeeping: break
     }
   }

@@ -1,6 +1,6 @@
 /// The writes that a member has proposed itself. At most one per topic is pending.
 struct SystemProposals {
-  enum Topic: Int {
+  enum WriteKind: Int {
     case attributes
     case roles
     case alarm
@@ -12,11 +12,11 @@ struct SystemProposals {
   /// The number of ticks with a leader but without certificate roles.
   var ticksWithoutRoles = 0
 
-  mutating func record(_ topic: Topic, number: UInt64) {
+  mutating func record(_ topic: WriteKind, number: UInt64) {
     numbers[topic.rawValue] = number
   }
 
-  func isPending(_ topic: Topic, _ pending: PendingWrites) -> Bool {
+  func isPending(_ topic: WriteKind, _ pending: PendingWrites) -> Bool {
     numbers[topic.rawValue].map { pending.contains($0) } ?? false
   }
 }

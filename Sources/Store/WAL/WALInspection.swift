@@ -19,11 +19,11 @@ public struct WALInspection: Sendable {
     var reader = WALReader(
       directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
     do throws(WALError) {
-      try reader.read(disk)
+      try reader.readAllSegments(disk)
     } catch {
       self.error = error
     }
     (hardState, tornPosition) = (reader.replay.hardState, reader.tornPosition)
-    entries = reader.replay.finish()
+    entries = reader.replay.replayedEntries()
   }
 }

@@ -28,66 +28,66 @@ struct WALReader {
     replay = WALReplay(checkpoint: checkpoint)
   }
 
-  private func file(_ generation: UInt64) -> FilePath { WALSegment.file(generation, in: directory) }
+  private func segmentFilePath(_ generation: UInt64) -> FilePath { WALSegment.segmentFilePath(generation, in: directory) }
 
-  mutating func read(_ disk: any Disk) throws(WALError) {
+  mutating func readAllSegments(_ disk: any Disk) throws(WALError) {
     do throws(DiskError) {
       files = try disk.list(directory)
     } catch {
       throw .disk(error)
     }
-    let found = files.compactMap { WALSegment.number($0, suffix: ".wal") }.sorted()
+    let found = files.compactMap { WALSegment.parseFileNumber($0, suffix: ".wal") }.sorted()
     guard !found.isEmpty else { throw .missing(directory: directory) }
     // Find the latest consecutive generations. Segments before a gap must not be needed.
     var first = found.count - 1
     while first > 0, found[first - 1] + 1 == found[first] { first -= 1 }
     obsoleteSegments = Array(found[..<first])
     let generations = Array(found[first...])
-    var bytes = try load(generations[0], disk)
-    let header = try openFirst(generations[0], bytes)
+    var bytes = try loadSegment(generations[0], disk)
+    let header = try decodeFirstSegmentHeader(generations[0], bytes)
     if header.last.index > replay.checkpoint.index {
       guard obsoleteSegments.isEmpty else {
-        throw .corrupt(file: file(generations[0] - 1), offset: 0, .missingSegment)
+        throw .corrupt(file: segmentFilePath(generations[0] - 1), offset: 0, .missingSegment)
       }
-      throw .corrupt(file: file(generations[0]), offset: 0, .gap)
+      throw .corrupt(file: segmentFilePath(generations[0]), offset: 0, .gap)
     }
     for position in generations.indices {
-      try scan(bytes)
+      try replayBatches(bytes)
       guard position + 1 < generations.count else { break }
-      let next = try load(generations[position + 1], disk)
+      let next = try loadSegment(generations[position + 1], disk)
       guard try continueInSegment(generations[position + 1], next) else {
-        try endLog(bytes, later: Array(generations[(position + 1)...]), disk)
+        try handleEndOfLog(bytes, later: Array(generations[(position + 1)...]), disk)
         return
       }
       bytes = next
     }
-    try endLog(bytes, later: [], disk)
+    try handleEndOfLog(bytes, later: [], disk)
   }
 
   /// Returns the segment's bytes, which are fewer than its size if the file was truncated.
-  private func load(_ generation: UInt64, _ disk: any Disk) throws(WALError) -> Bytes {
+  private func loadSegment(_ generation: UInt64, _ disk: any Disk) throws(WALError) -> Bytes {
     do throws(DiskError) {
-      let size = try disk.size(file(generation))
-      return try disk.read(file(generation), offset: 0, count: Int(clamping: size))
+      let size = try disk.size(segmentFilePath(generation))
+      return try disk.read(segmentFilePath(generation), offset: 0, count: Int(clamping: size))
     } catch {
       throw .disk(error)
     }
   }
 
-  private func header(_ generation: UInt64, _ bytes: Bytes) throws(WALError) -> WALSegmentHeader? {
+  private func decodeSegmentHeader(_ generation: UInt64, _ bytes: Bytes) throws(WALError) -> WALSegmentHeader? {
     switch WALSegmentHeader.decode(bytes.prefix(WALSegment.sectorBytes)) {
     case .header(let header): return header.generation == generation ? header : nil
     case .damaged: return nil
     case .unknownVersion(let version):
-      throw .unknownVersion(file: file(generation), version: version)
+      throw .unknownVersion(file: segmentFilePath(generation), version: version)
     }
   }
 
-  private mutating func openFirst(
+  private mutating func decodeFirstSegmentHeader(
     _ generation: UInt64, _ bytes: Bytes
   ) throws(WALError) -> WALSegmentHeader {
-    guard let header = try header(generation, bytes) else {
-      throw .corrupt(file: file(generation), offset: 0, .segmentHeader)
+    guard let header = try decodeSegmentHeader(generation, bytes) else {
+      throw .corrupt(file: segmentFilePath(generation), offset: 0, .segmentHeader)
     }
     salt = header.salt
     startSegment(header)
@@ -110,24 +110,24 @@ struct WALReader {
   private mutating func continueInSegment(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
     -> Bool
   {
-    guard let header = try header(generation, bytes), header.salt == salt else { return false }
+    guard let header = try decodeSegmentHeader(generation, bytes), header.salt == salt else { return false }
     // Either this segment is damaged, or the next one's header is.
     guard header.durable <= end else { return false }
     guard header.durable == end, header.chain == chain else {
-      throw .corrupt(file: file(generation), offset: 0, .segmentHeader)
+      throw .corrupt(file: segmentFilePath(generation), offset: 0, .segmentHeader)
     }
     startSegment(header)
     return true
   }
 
   /// Replays the batches of the current segment, up to the first invalid one.
-  private mutating func scan(_ bytes: Bytes) throws(WALError) {
-    while let batch = batch(in: bytes) {
+  private mutating func replayBatches(_ bytes: Bytes) throws(WALError) {
+    while let batch = decodeNextBatch(in: bytes) {
       for record in batch.records {
         guard replay.apply(record) else {
-          throw .corrupt(file: file(end.generation), offset: end.offset, .gap)
+          throw .corrupt(file: segmentFilePath(end.generation), offset: end.offset, .gap)
         }
-        track(record)
+        updateSegmentIndexes(record)
       }
       chain = batch.chain
       durable = max(durable, batch.durable)
@@ -137,7 +137,7 @@ struct WALReader {
     }
   }
 
-  private mutating func track(_ record: WALRecord) {
+  private mutating func updateSegmentIndexes(_ record: WALRecord) {
     switch record {
     case .hardState: break
     case .entry(let entry):
@@ -149,7 +149,7 @@ struct WALReader {
   }
 
   /// Returns the batch at `end`, or nil if it is not complete and valid.
-  private func batch(in bytes: Bytes) -> Batch? {
+  private func decodeNextBatch(in bytes: Bytes) -> Batch? {
     let offset = Int(end.offset)
     guard
       let header = WALBatchHeader.decode(
@@ -186,34 +186,34 @@ struct WALReader {
   // MARK: - The end of the log
 
   /// Ends the log at `end`. Throws if there is evidence that a later position was durable.
-  private mutating func endLog(
+  private mutating func handleEndOfLog(
     _ bytes: Bytes, later: [UInt64], _ disk: any Disk
   ) throws(WALError) {
-    var evidence = DurabilityEvidence(durable: durableFloor)
-    evidence.scan(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
+    var evidence = DurablePositionTracker(durable: durableFloor)
+    evidence.scanBatchHeaders(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
     // If this segment has no data after the end, it is the next segment's header that is damaged.
     var isNextHeaderDamaged = false
     for generation in later {
-      let bytes = try load(generation, disk)
-      if let header = try header(generation, bytes), header.salt == salt {
-        evidence.record(header.durable)
+      let bytes = try loadSegment(generation, disk)
+      if let header = try decodeSegmentHeader(generation, bytes), header.salt == salt {
+        evidence.recordDurablePosition(header.durable)
       } else if generation == end.generation + 1, !evidence.isTorn {
         isNextHeaderDamaged = true
       }
-      evidence.scan(at: bytes, from: 0, generation: generation, salt: salt)
+      evidence.scanBatchHeaders(at: bytes, from: 0, generation: generation, salt: salt)
     }
     guard evidence.durable <= end else {
       if later.isEmpty, !evidence.isTorn, durableFloor.generation > end.generation {
-        throw .corrupt(file: file(durableFloor.generation), offset: 0, .missingSegment)
+        throw .corrupt(file: segmentFilePath(durableFloor.generation), offset: 0, .missingSegment)
       }
       if isNextHeaderDamaged {
-        throw .corrupt(file: file(end.generation + 1), offset: 0, .segmentHeader)
+        throw .corrupt(file: segmentFilePath(end.generation + 1), offset: 0, .segmentHeader)
       }
-      throw .corrupt(file: file(end.generation), offset: end.offset, .batch)
+      throw .corrupt(file: segmentFilePath(end.generation), offset: end.offset, .batch)
     }
     obsoleteSegments += later
     tornPosition = evidence.isTorn || !later.isEmpty ? end : nil
-    findDirtyRanges(bytes)
+    findNonzeroRangesAfterEnd(bytes)
     let start = durable.generation == end.generation ? Int(durable.offset) : 0
     guard start < Int(end.offset) else { return }
     // A truncated file can end in the padding that follows an intact batch or segment header.
@@ -223,29 +223,29 @@ struct WALReader {
   }
 
   /// The durable position that the headers after the end of the log record.
-  private struct DurabilityEvidence {
+  private struct DurablePositionTracker {
     var durable: WALPosition
     var isTorn = false
 
-    mutating func record(_ position: WALPosition) {
+    mutating func recordDurablePosition(_ position: WALPosition) {
       durable = max(durable, position)
       isTorn = true
     }
 
-    mutating func scan(at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64) {
+    mutating func scanBatchHeaders(at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64) {
       var offset = offset
       while offset < bytes.count {
         if let header = WALBatchHeader.decode(
           bytes, at: offset, generation: generation, salt: salt)
         {
-          record(header.durable)
+          recordDurablePosition(header.durable)
         }
         offset += WALSegment.sectorBytes
       }
     }
   }
 
-  private mutating func findDirtyRanges(_ bytes: Bytes) {
+  private mutating func findNonzeroRangesAfterEnd(_ bytes: Bytes) {
     let size = segments[segments.count - 1].bytes
     let zeros = Bytes([UInt8](repeating: 0, count: WALSegment.sectorBytes))
     var offset = Int(end.offset)
@@ -263,7 +263,7 @@ struct WALReader {
     }
   }
 
-  mutating func trustTail() { unconfirmedTail = nil }
+  mutating func acceptUnconfirmedTail() { unconfirmedTail = nil }
 
   /// Returns the operations that make the recovered log durable, zero the bytes after its end, and
   /// remove obsolete files. Spares are removed too, because one may hold batches of the next
@@ -273,7 +273,7 @@ struct WALReader {
   /// failed. After a failed sync, ext4 and XFS keep the pages but mark them clean, so the next sync
   /// would succeed without writing. The unconfirmed bytes are therefore written again.
   func repairOperations() -> [DiskOperation] {
-    let last = file(end.generation)
+    let last = segmentFilePath(end.generation)
     var operations: [DiskOperation] = []
     if let unconfirmedTail {
       operations.append(.write(last, offset: UInt64(unconfirmedTail.offset), unconfirmedTail.bytes))
@@ -283,8 +283,8 @@ struct WALReader {
         last, offset: UInt64(range.lowerBound), Bytes([UInt8](repeating: 0, count: range.count)))
     }
     operations.append(.sync(last))
-    operations += obsoleteSegments.map { .remove(file($0)) }
-    operations += files.filter { WALSegment.number($0, suffix: ".spare") != nil }
+    operations += obsoleteSegments.map { .remove(segmentFilePath($0)) }
+    operations += files.filter { WALSegment.parseFileNumber($0, suffix: ".spare") != nil }
       .map { .remove(FilePath("\(directory.text)/\($0)")) }
     operations.append(.syncDirectory(directory))
     return operations
@@ -307,10 +307,10 @@ struct WALReplay {
 
   mutating func startSegment(_ header: WALSegmentHeader) {
     hardState = header.hardState
-    setLast(at: header.last)
+    setLastEntry(at: header.last)
   }
 
-  private mutating func setLast(at id: EntryID) {
+  private mutating func setLastEntry(at id: EntryID) {
     last = id
     if id.index == checkpoint.index {
       termAtCheckpoint = id.term
@@ -332,13 +332,13 @@ struct WALReplay {
         while let later = entries.last, later.index >= entry.index { entries.removeLast() }
         entries.append(entry)
       }
-      setLast(at: entry.id)
+      setLastEntry(at: entry.id)
     case .reset(let id):
       // The snapshot was durable before this record was written, so an older checkpoint is missing
       // data.
       guard id.index <= checkpoint.index else { return false }
       entries.removeAll()
-      setLast(at: id)
+      setLastEntry(at: id)
     }
     return true
   }
@@ -347,7 +347,7 @@ struct WALReplay {
   /// snapshot and writing the reset record.
   var needsReset: Bool { termAtCheckpoint != checkpoint.term || last.index < checkpoint.index }
 
-  mutating func finish() -> [Entry] {
+  mutating func replayedEntries() -> [Entry] {
     needsReset ? [] : entries
   }
 }

@@ -60,11 +60,11 @@ public enum WALRecord: Hashable, Sendable {
     buffer.write(littleEndian: generation)
     switch self {
     case .hardState(let state):
-      Self.write(last, state.term, .hardState, entryKind: 0, into: &buffer)
+      Self.writeHeaderFields(last, state.term, .hardState, entryKind: 0, into: &buffer)
     case .entry(let entry):
-      Self.write(entry.index, entry.term, .entry, entryKind: entry.kind.rawValue, into: &buffer)
+      Self.writeHeaderFields(entry.index, entry.term, .entry, entryKind: entry.kind.rawValue, into: &buffer)
     case .reset(let id):
-      Self.write(id.index, id.term, .reset, entryKind: 0, into: &buffer)
+      Self.writeHeaderFields(id.index, id.term, .reset, entryKind: 0, into: &buffer)
     }
     let headChecksum = buffer.checksum(of: start + 4..<buffer.count, continuing: chain)
     var checksum = CRC32C(continuing: headChecksum)
@@ -73,7 +73,7 @@ public enum WALRecord: Hashable, Sendable {
     return checksum.value
   }
 
-  private static func write(
+  private static func writeHeaderFields(
     _ index: LogIndex, _ term: Term, _ kind: Kind, entryKind: UInt8, into buffer: inout ByteBuffer
   ) {
     buffer.write(littleEndian: index.value)

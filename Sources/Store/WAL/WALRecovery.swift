@@ -23,22 +23,22 @@ extension WriteAheadLog {
   ) throws(WALError) -> WALRecovery {
     var reader = WALReader(
       directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
-    try reader.read(disk)
+    try reader.readAllSegments(disk)
     var log = WriteAheadLog(
       configuration: configuration, salt: reader.salt, segments: reader.segments,
       end: reader.end, chain: reader.chain, hardState: reader.replay.hardState,
       last: reader.replay.last)
-    let entries = reader.replay.finish()
+    let entries = reader.replay.replayedEntries()
     if reader.replay.needsReset { log.reset(to: checkpoint) }
     let operations = try log.flush()
-    if configuration.plantedBug.is(.trustedTail) { reader.trustTail() }
+    if configuration.plantedBug.is(.trustedTail) { reader.acceptUnconfirmedTail() }
     do throws(DiskError) {
       try disk.perform(reader.repairOperations())
       if let operations { try disk.perform(operations) }
     } catch {
       throw .disk(error)
     }
-    if operations != nil { _ = log.completed() }
+    if operations != nil { _ = log.recordFlushCompleted() }
     return WALRecovery(
       log: log, hardState: reader.replay.hardState, entries: entries,
       tornPosition: reader.tornPosition)

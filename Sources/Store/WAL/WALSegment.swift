@@ -22,16 +22,16 @@ enum WALSegment {
     (bytes + sectorBytes - 1) / sectorBytes * sectorBytes
   }
 
-  static func file(_ generation: UInt64, in directory: FilePath) -> FilePath {
-    FilePath("\(directory.text)/\(Hex.digits(generation)).wal")
+  static func segmentFilePath(_ generation: UInt64, in directory: FilePath) -> FilePath {
+    FilePath("\(directory.text)/\(Hex.zeroPadded(generation)).wal")
   }
 
-  static func spare(_ number: UInt64, in directory: FilePath) -> FilePath {
-    FilePath("\(directory.text)/\(Hex.digits(number)).spare")
+  static func spareFilePath(_ number: UInt64, in directory: FilePath) -> FilePath {
+    FilePath("\(directory.text)/\(Hex.zeroPadded(number)).spare")
   }
 
   /// Returns the number in a file name with this suffix, or nil for other names.
-  static func number(_ name: String, suffix: String) -> UInt64? {
+  static func parseFileNumber(_ name: String, suffix: String) -> UInt64? {
     guard name.hasSuffix(suffix), name.utf8.count == 16 + suffix.utf8.count else { return nil }
     return UInt64(name.prefix(16), radix: 16)
   }
@@ -75,13 +75,13 @@ struct WALSegmentHeader: Equatable {
     buffer.write(zeros: WALSegment.sectorBytes - Self.bytes)
   }
 
-  enum Decoded: Equatable {
+  enum DecodingResult: Equatable {
     case header(WALSegmentHeader)
     case damaged
     case unknownVersion(UInt32)
   }
 
-  static func decode(_ sector: Bytes) -> Decoded {
+  static func decode(_ sector: Bytes) -> DecodingResult {
     var reader = ByteReader(sector)
     do {
       guard try reader.readBytes(WALSegment.magic.count) == WALSegment.magic else {

@@ -54,13 +54,13 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// A spare that is being filled with zeros.
-  private struct PartialSpare: Sendable {
+  private struct SpareSegmentInProgress: Sendable {
     let number: UInt64
     var bytes = 0
     var isWriting = false
   }
 
-  private enum Item: Sendable {
+  private enum QueuedItem: Sendable {
     case record(WALRecord)
     /// The end of this request's records.
     case end(PersistSequence)
@@ -83,7 +83,7 @@ public struct WriteAheadLog: Sendable {
   /// Bytes of the batches flushed since the log was opened, with their padding.
   public private(set) var flushedBytes: UInt64 = 0
   private var phase = Phase.idle
-  private var waiting = Deque<Item>()
+  private var waiting = Deque<QueuedItem>()
   /// The position of the next batch, if it fits in the current segment.
   public private(set) var end: WALPosition
   /// The file of `end`, stored so that a flush does not format its name.
@@ -93,7 +93,7 @@ public struct WriteAheadLog: Sendable {
   /// The segments, oldest first. Batches are appended to the last one.
   private var segments: [Segment]
   private var spares: [UInt64] = []
-  private var partialSpare: PartialSpare?
+  private var partialSpare: SpareSegmentInProgress?
   private var nextSpareNumber: UInt64 = 0
 
   /// Creates a log that ends at `end`, after creation or recovery.
@@ -105,7 +105,7 @@ public struct WriteAheadLog: Sendable {
     self.salt = salt
     self.segments = segments
     self.end = end
-    currentFile = WALSegment.file(end.generation, in: configuration.directory)
+    currentFile = WALSegment.segmentFilePath(end.generation, in: configuration.directory)
     self.chain = chain
     self.hardState = hardState
     self.last = last
@@ -122,7 +122,7 @@ public struct WriteAheadLog: Sendable {
       chain: 0, hardState: HardState(), last: .zero)
     var buffer = ByteBuffer(capacity: WALSegment.sectorBytes)
     header.encode(into: &buffer)
-    let file = WALSegment.file(1, in: configuration.directory)
+    let file = WALSegment.segmentFilePath(1, in: configuration.directory)
     let log = WriteAheadLog(
       configuration: configuration, salt: salt,
       segments: [
@@ -197,7 +197,7 @@ public struct WriteAheadLog: Sendable {
       writeOffset = 0
     }
     let file = currentFile
-    for chunk in encode(records, bodyBytes: bodyBytes, after: &buffer) {
+    for chunk in encodeBatch(records, bodyBytes: bodyBytes, after: &buffer) {
       operations.append(.write(file, offset: writeOffset, chunk))
       writeOffset += UInt64(chunk.count)
     }
@@ -215,7 +215,7 @@ public struct WriteAheadLog: Sendable {
 
   /// Records that the outstanding flush is durable. Returns the last request that it completed, if
   /// any.
-  public mutating func completed() -> PersistSequence? {
+  public mutating func recordFlushCompleted() -> PersistSequence? {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
     }
@@ -227,7 +227,7 @@ public struct WriteAheadLog: Sendable {
 
   /// Records that the outstanding flush failed. It is no longer known what is durable, so all
   /// further writes fail.
-  public mutating func failed() {
+  public mutating func recordFlushFailed() {
     phase = .poisoned
   }
 
@@ -256,9 +256,9 @@ public struct WriteAheadLog: Sendable {
     into buffer: inout ByteBuffer, _ operations: inout [DiskOperation]
   ) {
     let generation = end.generation + 1
-    let file = WALSegment.file(generation, in: configuration.directory)
+    let file = WALSegment.segmentFilePath(generation, in: configuration.directory)
     if let spare = spares.popLast() {
-      operations.append(.rename(WALSegment.spare(spare, in: configuration.directory), to: file))
+      operations.append(.rename(WALSegment.spareFilePath(spare, in: configuration.directory), to: file))
     } else {
       operations.append(.create(file, size: configuration.segmentBytes))
     }
@@ -274,7 +274,7 @@ public struct WriteAheadLog: Sendable {
 
   /// Encodes the batch at `end`, after the contents of `buffer`. Large payloads become separate
   /// chunks, so that they are not copied.
-  private mutating func encode(
+  private mutating func encodeBatch(
     _ records: [WALRecord], bodyBytes: Int, after buffer: inout ByteBuffer
   ) -> [Bytes] {
     let header = WALBatchHeader(
@@ -292,7 +292,7 @@ public struct WriteAheadLog: Sendable {
       } else {
         buffer.write(payload)
       }
-      track(record)
+      updateLogState(record)
     }
     let written = WALBatchHeader.bytes + bodyBytes
     buffer.write(zeros: WALSegment.roundedToSectors(written) - written)
@@ -300,7 +300,7 @@ public struct WriteAheadLog: Sendable {
     return chunks
   }
 
-  private mutating func track(_ record: WALRecord) {
+  private mutating func updateLogState(_ record: WALRecord) {
     switch record {
     case .hardState(let state):
       hardState = state
@@ -321,7 +321,7 @@ public struct WriteAheadLog: Sendable {
   ///
   /// A single rename makes this atomic: the new segment skips a generation, and recovery ignores
   /// everything before such a gap.
-  public func replacement(after checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
+  public func replacementOperations(after checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
     var hardState = self.hardState
     for index in 0..<waiting.count {
       if case .record(.hardState(let newer)) = waiting[index] { hardState = newer }
@@ -344,13 +344,13 @@ public struct WriteAheadLog: Sendable {
     ).encode(into: &buffer)
     let chunks =
       records.isEmpty
-      ? [buffer.take()] : next.encode(records, bodyBytes: bodyBytes, after: &buffer)
-    let temporaryFile = WALSegment.spare(nextSpareNumber, in: configuration.directory)
+      ? [buffer.take()] : next.encodeBatch(records, bodyBytes: bodyBytes, after: &buffer)
+    let temporaryFile = WALSegment.spareFilePath(nextSpareNumber, in: configuration.directory)
     return [
       .create(temporaryFile, size: segment.bytes),
       .write(temporaryFile, offset: 0, Bytes(joining: chunks)),
       .sync(temporaryFile),
-      .rename(temporaryFile, to: WALSegment.file(segment.generation, in: configuration.directory)),
+      .rename(temporaryFile, to: WALSegment.segmentFilePath(segment.generation, in: configuration.directory)),
       .syncDirectory(configuration.directory),
     ]
   }
@@ -359,7 +359,7 @@ public struct WriteAheadLog: Sendable {
   public var extents: [WALExtent] {
     segments.filter { $0.generation <= durable.generation }.map { segment in
       WALExtent(
-        file: WALSegment.file(segment.generation, in: configuration.directory),
+        file: WALSegment.segmentFilePath(segment.generation, in: configuration.directory),
         end: WALPosition(generation: segment.generation, offset: segment.durableBytes), salt: salt)
     }
   }
@@ -368,15 +368,15 @@ public struct WriteAheadLog: Sendable {
 
   /// Returns the operations that recycle or remove the segments whose entries are all at or before
   /// `index`. They may be lost in a crash, because recovery does not need those segments.
-  public mutating func release(through index: LogIndex) -> [DiskOperation] {
+  public mutating func releaseSegments(through index: LogIndex) -> [DiskOperation] {
     var operations: [DiskOperation] = []
     let index = configuration.plantedBug.is(.logReleasedEarly) ? last.index : index
     while segments.count > 1, segments[0].lastIndex <= index {
       let segment = segments.removeFirst()
-      let file = WALSegment.file(segment.generation, in: configuration.directory)
+      let file = WALSegment.segmentFilePath(segment.generation, in: configuration.directory)
       if spares.count < configuration.sparesMax, segment.bytes == configuration.segmentBytes {
         operations.append(
-          .rename(file, to: WALSegment.spare(nextSpareNumber, in: configuration.directory)))
+          .rename(file, to: WALSegment.spareFilePath(nextSpareNumber, in: configuration.directory)))
         spares.append(nextSpareNumber)
         nextSpareNumber += 1
       } else {
@@ -390,16 +390,16 @@ public struct WriteAheadLog: Sendable {
   /// Returns the next operations that prepare a spare segment before the current one is full, or
   /// nil if none is needed or a write is in progress. Small steps keep log writes from waiting.
   /// Call `sparePrepared` when they complete.
-  public mutating func prepareSpare() -> [DiskOperation]? {
+  public mutating func prepareSpareSegment() -> [DiskOperation]? {
     if partialSpare == nil {
       guard spares.isEmpty, Int(end.offset) * 2 > segments[segments.count - 1].bytes else {
         return nil
       }
-      partialSpare = PartialSpare(number: nextSpareNumber)
+      partialSpare = SpareSegmentInProgress(number: nextSpareNumber)
       nextSpareNumber += 1
     }
     guard var spare = partialSpare, !spare.isWriting else { return nil }
-    let file = WALSegment.spare(spare.number, in: configuration.directory)
+    let file = WALSegment.spareFilePath(spare.number, in: configuration.directory)
     let bytes = min(configuration.spareStepBytes, configuration.segmentBytes - spare.bytes)
     var operations: [DiskOperation] = []
     if spare.bytes == 0 {
@@ -421,7 +421,7 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// Records that the operations from `prepareSpare` have completed.
-  public mutating func sparePrepared() {
+  public mutating func recordSparePrepared() {
     guard var spare = partialSpare, spare.isWriting else {
       preconditionFailure("no piece of a spare is under way")
     }

@@ -10,16 +10,16 @@ import Testing
 @Suite struct `Fuzzing authentication` {
   private func mutated(_ text: Bytes, _ random: inout PRNG) -> Bytes {
     var bytes = text.array
-    for _ in 0...random.below(3) {
+    for _ in 0...random.randomBelow(3) {
       guard !bytes.isEmpty else { break }
-      let offset = random.below(bytes.count)
-      switch random.below(4) {
-      case 0: bytes[offset] = UInt8(random.below(256))
+      let offset = random.randomBelow(bytes.count)
+      switch random.randomBelow(4) {
+      case 0: bytes[offset] = UInt8(random.randomBelow(256))
       case 1: bytes.remove(at: offset)
       case 2: bytes.insert(contentsOf: bytes[offset..<min(offset + 9, bytes.count)], at: offset)
       default:
         let piece = ["null", "-1", "1e999", "\"\"", "[]", "{}", "9223372036854775808", "\\u0000"]
-        bytes.replaceSubrange(offset..<offset, with: Array(piece[random.below(piece.count)].utf8))
+        bytes.replaceSubrange(offset..<offset, with: Array(piece[random.randomBelow(piece.count)].utf8))
       }
     }
     return Bytes(bytes)

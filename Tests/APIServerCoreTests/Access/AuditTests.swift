@@ -22,7 +22,7 @@ import Testing
   }
 
   private func events(_ server: APIHarnessServer) -> [JSONValue] {
-    server.auditEvents.compactMap { try? JSONValue(parsing: $0.line()) }
+    server.auditEvents.compactMap { try? JSONValue(parsing: $0.jsonLine()) }
   }
 
   @Test func `the log records who did what under the audit ID that the client receives`() throws {
@@ -170,14 +170,14 @@ import Testing
 
   @Test func `rotation retains the newest backups and ignores other files`() {
     let now = WallTime(milliseconds: APIHarness.epoch)
-    #expect(AuditRotation.backup(of: "audit.log", at: now) == "audit-2024-01-02T03-04-05.000.log")
+    #expect(AuditRotation.backupName(of: "audit.log", at: now) == "audit-2024-01-02T03-04-05.000.log")
     let old = ["2024-01-01", "2023-12-01", "2023-12-30"].map { "audit-\($0)T00-00-00.000.log" }
     let names = old + ["audit.log", "audit-notes.log", "other-2020-01-01T00-00-00.000.log"]
     var rotation = AuditRotation()
-    #expect(rotation.expired(of: "audit.log", among: names, at: now) == [])
+    #expect(rotation.expiredBackups(of: "audit.log", among: names, at: now) == [])
     rotation.daysMax = 7
-    #expect(rotation.expired(of: "audit.log", among: names, at: now) == [old[1]])
+    #expect(rotation.expiredBackups(of: "audit.log", among: names, at: now) == [old[1]])
     rotation.backupsMax = 1
-    #expect(rotation.expired(of: "audit.log", among: names, at: now) == [old[2], old[1]])
+    #expect(rotation.expiredBackups(of: "audit.log", among: names, at: now) == [old[2], old[1]])
   }
 }

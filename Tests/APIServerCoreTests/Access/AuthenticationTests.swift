@@ -130,7 +130,7 @@ struct TokenScenario {
     #expect(
       tokens.user(
         signed { claims in
-          claims.edit("kubernetes.io") { own in
+          claims.editMember("kubernetes.io") { own in
             own["serviceaccount"] = ["name": "robot", "uid": "another"]
           }
         }) == nil)

@@ -166,36 +166,36 @@ import Testing
   private static let get = AccessAttributes(verb: "get", .resource(.init(plural: "pods")))
 
   @Test func `each change of a role or a binding takes effect`() {
-    var access = AccessRules()
+    var access = RBACIndex()
     let alice = UserInfo(name: "alice")
     let role = Self.role(["get"])
     let binding = Self.binding([RBACScenario.user("alice"), RBACScenario.user("alice")])
     access.apply([ObjectChange(revision: 1, old: nil, new: binding)])
-    #expect(access.reason(alice, may: Self.get) == nil)
+    #expect(access.allowReason(alice, may: Self.get) == nil)
     access.apply([ObjectChange(revision: 2, old: nil, new: role)])
     #expect(
-      access.reason(alice, may: Self.get)
+      access.allowReason(alice, may: Self.get)
         == #"RBAC: allowed by ClusterRoleBinding "b" of ClusterRole "r" to User "alice""#)
     let weaker = Self.role(["list"])
     access.apply([ObjectChange(revision: 3, old: role, new: weaker)])
-    #expect(access.reason(alice, may: Self.get) == nil)
+    #expect(access.allowReason(alice, may: Self.get) == nil)
     access.apply([ObjectChange(revision: 4, old: weaker, new: role)])
     let others = Self.binding([RBACScenario.user("bob"), RBACScenario.account("w", "robot")])
     access.apply([ObjectChange(revision: 5, old: binding, new: others)])
-    #expect(access.reason(alice, may: Self.get) == nil)
+    #expect(access.allowReason(alice, may: Self.get) == nil)
     #expect(
-      access.reason(UserInfo(serviceAccount: "robot", in: "w"), may: Self.get)
+      access.allowReason(UserInfo(serviceAccount: "robot", in: "w"), may: Self.get)
         == #"RBAC: allowed by ClusterRoleBinding "b" of ClusterRole "r" to ServiceAccount "robot/w""#
     )
     access.apply([ObjectChange(revision: 6, old: others, new: nil)])
-    #expect(access.reason(UserInfo(name: "bob"), may: Self.get) == nil)
+    #expect(access.allowReason(UserInfo(name: "bob"), may: Self.get) == nil)
     access.apply([ObjectChange(revision: 7, old: nil, new: binding)])
     access.apply([ObjectChange(revision: 8, old: role, new: nil)])
-    #expect(access.reason(alice, may: Self.get) == nil)
+    #expect(access.allowReason(alice, may: Self.get) == nil)
   }
 
   @Test func `malformed roles and bindings grant nothing and cause no failure`() {
-    var access = AccessRules()
+    var access = RBACIndex()
     let malformed: [JSONValue] = [
       ["subjects": "x", "roleRef": []], ["subjects": [1, ["kind": "User"], ["kind": 7]]],
       ["subjects": [["kind": "ServiceAccount", "name": "n"]], "roleRef": ["kind": "Role"]],
@@ -208,7 +208,7 @@ import Testing
         access.apply([ObjectChange(revision: 2, old: object, new: nil)])
       }
     }
-    #expect(access.reason(UserInfo(name: ""), may: Self.get) == nil)
+    #expect(access.allowReason(UserInfo(name: ""), may: Self.get) == nil)
     #expect(access.rules(of: UserInfo(name: ""), in: "w").isEmpty)
   }
 }

@@ -150,7 +150,7 @@ extension TokenScenario {
   /// Returns the status code, after giving the server time to fetch the keys again.
   private func code(_ token: String, at server: APIHarnessServer) -> Int? {
     let id = begin(token, at: server)
-    harness.advance(IssuerKeys.minFetchInterval)
+    harness.advance(OIDCKeyCache.minFetchInterval)
     return server.responses[id]?.code
   }
 
@@ -178,7 +178,7 @@ extension TokenScenario {
   ) {
     redirects = ["/set": Bytes(location)]
     let server = start()
-    harness.advance(IssuerKeys.minFetchInterval)
+    harness.advance(OIDCKeyCache.minFetchInterval)
     #expect(tokens.review(token(), at: server)?["error"]?.string?.contains(reason) == true)
   }
 
@@ -235,7 +235,7 @@ extension TokenScenario {
     let server = start()
     #expect(code(token(), at: server) == 201)
     keys = []
-    harness.advance(IssuerKeys.interval)
+    harness.advance(OIDCKeyCache.interval)
     #expect(code(token(), at: server) == 401)
   }
 
@@ -247,7 +247,7 @@ extension TokenScenario {
       requestIDs.append(
         begin(token(header: ["alg": "RS256", "kid": .string("k\(number)")]), at: server))
     }
-    harness.advance(IssuerKeys.minFetchInterval)
+    harness.advance(OIDCKeyCache.minFetchInterval)
     #expect(requestIDs.allSatisfy { server.responses[$0]?.code == 401 })
     #expect(fetches <= 7)
   }
@@ -260,7 +260,7 @@ extension TokenScenario {
     isDown = false
     #expect(code(token(), at: server) == 201)
     isDown = true
-    harness.advance(IssuerKeys.interval * 3)
+    harness.advance(OIDCKeyCache.interval * 3)
     #expect(code(token(["sub": "bo"]), at: server) == 201)
   }
 

@@ -199,28 +199,28 @@ import Testing
 
   @Test func `several rules together can cover one rule`() {
     let held = [rule(["get"], ["pods"]), rule(["list"], ["pods", "secrets"])]
-    #expect(PolicyRule.missing(from: held, of: [rule(["get", "list"], ["pods"])]).isEmpty)
+    #expect(PolicyRule.uncoveredRules(from: held, of: [rule(["get", "list"], ["pods"])]).isEmpty)
     #expect(
-      PolicyRule.missing(from: held, of: [rule(["get", "list", "watch"], ["pods", "secrets"])])
+      PolicyRule.uncoveredRules(from: held, of: [rule(["get", "list", "watch"], ["pods", "secrets"])])
         == [rule(["watch"], ["pods"]), rule(["get", "watch"], ["secrets"])])
   }
 
   @Test func `coverage accounts for names, subresources and wildcards`() {
     #expect(
-      PolicyRule.missing(
+      PolicyRule.uncoveredRules(
         from: [rule(["get"], ["pods"], names: ["a"])], of: [rule(["get"], ["pods"])])
         == [rule(["get"], ["pods"])])
     #expect(
-      PolicyRule.missing(
+      PolicyRule.uncoveredRules(
         from: [rule(["get"], ["pods"])], of: [rule(["get"], ["pods"], names: ["a"])]
       ).isEmpty)
     #expect(
-      PolicyRule.missing(
+      PolicyRule.uncoveredRules(
         from: [rule(["*"], ["*/scale"], groups: ["*"])],
         of: [rule(["get"], ["deployments/scale", "deployments"], groups: ["apps"])])
         == [rule(["get"], ["deployments"], groups: ["apps"])])
     #expect(
-      PolicyRule.missing(
+      PolicyRule.uncoveredRules(
         from: [PolicyRule(verbs: ["get"], paths: ["/api/*"])],
         of: [PolicyRule(verbs: ["get"], paths: ["/api/v1", "/api/*", "/apis"])])
         == [PolicyRule(verbs: ["get"], paths: ["/apis"])])
@@ -229,8 +229,8 @@ import Testing
   @Test func `a rule with too many combinations counts as not covered`() {
     let many = (0..<200).map { "r\($0)" }
     let huge = rule(many, many)
-    #expect(PolicyRule.missing(from: [rule(["get"], ["pods"])], of: [huge]) == [huge])
-    #expect(PolicyRule.missing(from: PolicyRule.everything, of: [huge]).isEmpty)
+    #expect(PolicyRule.uncoveredRules(from: [rule(["get"], ["pods"])], of: [huge]) == [huge])
+    #expect(PolicyRule.uncoveredRules(from: PolicyRule.everything, of: [huge]).isEmpty)
   }
 }
 

@@ -84,7 +84,7 @@ struct AdmissionCluster {
   mutating func countQuotas() {
     let view = view
     for quota in view.objects(.resourceQuota) {
-      guard let counted = QuotaCount.recalculated(quota, in: view) else { continue }
+      guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else { continue }
       let response = commit(.updateStatus(from: quota, to: counted), in: view)
       #expect(response == nil)
     }
@@ -99,7 +99,7 @@ struct AdmissionCluster {
     switch writePath {
     case .user: rejection = request(object, current)
     case .controller:
-      let intent: Intent
+      let intent: WriteIntent
       if let current {
         intent = .update(from: current, to: Self.overlaid(object, on: current))
       } else {
@@ -134,7 +134,7 @@ struct AdmissionCluster {
   }
 
   /// Commits an intent as a controller. Returns nil on success.
-  mutating func commit(_ intent: Intent, in view: ClusterView) -> AdmissionOutcome? {
+  mutating func commit(_ intent: WriteIntent, in view: ClusterView) -> AdmissionOutcome? {
     var registry = ObjectRegistry(writer: "replicaset-controller")
     registry.hasServiceAccounts = true
     do throws(Rejection) {
@@ -146,17 +146,17 @@ struct AdmissionCluster {
 
   private mutating func apply(_ object: JSONValue) -> AdmissionOutcome? {
     var reader = ManifestReader(namespace: "v")
-    reader.read(Bytes(object.text()), file: "-")
+    reader.readManifests(Bytes(object.text()), file: "-")
     #expect(reader.problems == [])
     var registry = ObjectRegistry(writer: "keelson")
     registry.hasServiceAccounts = true
-    let application = ManifestApply(registry: registry)
+    let application = ManifestApplyPlanner(registry: registry)
     let read = view(
-      of: ManifestApply.keys(of: reader.manifests),
-      below: application.admissionPrefixes(of: reader.manifests))
+      of: ManifestApplyPlanner.keysToRead(of: reader.manifests),
+      below: application.admissionKeyPrefixes(of: reader.manifests))
     do throws(ManifestFailure) {
       for manifest in reader.manifests {
-        let change = try application.change(for: manifest, in: read, context: &context)
+        let change = try application.computeWrite(for: manifest, in: read, context: &context)
         if let rejection = send(change.transaction) { return rejection }
       }
       return nil
@@ -174,7 +174,7 @@ struct AdmissionCluster {
     for entry in prefixes.flatMap(harness.store.keys)
       + keys.compactMap({ harness.store[StoreKey.object($0).bytes] })
     {
-      do throws(UndecodableObject) {
+      do throws(UndecodableObjectError) {
         _ = view.put(try StoredObject(decoding: entry))
       } catch {
         Issue.record("\(entry.key) holds no object: \(error)")
@@ -185,7 +185,7 @@ struct AdmissionCluster {
 
   private func send(_ transaction: ObjectTransaction) -> AdmissionOutcome? {
     guard !transaction.writes.isEmpty else { return nil }
-    let txnResponse = harness.store.execute(.txn(transaction.request(eventLease: 0)))
+    let txnResponse = harness.store.execute(.txn(transaction.txnRequest(eventLease: 0)))
     harness.runUntilIdle()
     if case .txn(let response) = txnResponse, response.succeeded { return nil }
     return .rejected(code: 409, reason: "Compare", message: "\(txnResponse)")
@@ -217,7 +217,7 @@ struct AdmissionCluster {
       meta[name] = nil
     }
     var annotations = meta["annotations"]?.object ?? JSONObject()
-    annotations[ManifestApply.annotation] = nil
+    annotations[ManifestApplyPlanner.annotation] = nil
     meta["annotations"] = annotations.isEmpty ? Optional.none : .object(annotations)
     json["metadata"] = .object(meta)
     return masked(JSONValue.object(json).sorted)

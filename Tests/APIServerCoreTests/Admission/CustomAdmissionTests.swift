@@ -138,7 +138,7 @@ import Testing
     changed["status"] = ["seen": true]
     var other = try #require(Self.object([:]).object)
     other["metadata"] = ["name": "other", "namespace": "default"]
-    let intents: [Intent] = [
+    let intents: [WriteIntent] = [
       .create(kind, other), .updateStatus(from: stored, to: changed),
       .delete(stored, DeleteOptions()),
     ]

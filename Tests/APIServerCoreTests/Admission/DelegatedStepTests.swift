@@ -15,7 +15,7 @@ import Testing
     commonName: "system:kube-controller-manager", organizations: [])
   private static let scheduler = ClientCertificate(
     commonName: "system:kube-scheduler", organizations: [])
-  private static let map = Intent.create(
+  private static let map = WriteIntent.create(
     .configMap, JSONObject([.init(name: "metadata", value: ["name": "c", "namespace": "default"])]))
 
   init() throws {
@@ -30,33 +30,33 @@ import Testing
     try #require(view[ObjectKey(.pod, namespace: "default", name: "p")])
   }
 
-  private func post(_ body: Bytes, as user: ClientCertificate) -> DelegatedStep.Outcome {
+  private func post(_ body: Bytes, as user: ClientCertificate) -> DelegatedStep.AdmissionOutcome {
     var request = APIRequest(method: "POST", target: DelegatedStep.path, body: body)
     request.certificate = user
     let id = scenario.server.begin(request)
     let response = scenario.server.responses[id]
-    return DelegatedStep.Outcome(code: response?.code ?? 0, body: response?.body ?? Bytes())
+    return DelegatedStep.AdmissionOutcome(code: response?.code ?? 0, body: response?.body ?? Bytes())
   }
 
-  private func delegate(_ intent: Intent, as user: ClientCertificate = manager)
-    -> DelegatedStep.Outcome
+  private func delegate(_ intent: WriteIntent, as user: ClientCertificate = manager)
+    -> DelegatedStep.AdmissionOutcome
   {
     let registry = ObjectRegistry(writer: "job-controller")
     return post(DelegatedStep(Step([intent]), of: registry, manager: nil).body, as: user)
   }
 
-  private func code(_ outcome: DelegatedStep.Outcome) -> Int {
+  private func code(_ outcome: DelegatedStep.AdmissionOutcome) -> Int {
     if case .rejected(let rejection) = outcome { rejection.code } else { 200 }
   }
 
   @Test func `the server returns the Txn that the writer would build and writes nothing`() throws {
     let pod = try pod()
     var deletion = DeleteOptions(gracePeriodSeconds: 3, propagation: .foreground)
-    deletion.disruption = Disruption(reason: "Why", message: "because")
+    deletion.disruption = PodDisruptionReason(reason: "Why", message: "because")
     var changed = pod.json
-    changed.edit("metadata") { $0["labels"] = ["a": "b"] }
-    changed.edit("status") { $0["message"] = "seen" }
-    let intents: [Intent] = [
+    changed.editMember("metadata") { $0["labels"] = ["a": "b"] }
+    changed.editMember("status") { $0["message"] = "seen" }
+    let intents: [WriteIntent] = [
       .update(from: pod, to: changed), .updateStatus(from: pod, to: changed),
       .bind(pod: pod, node: "n1"), .delete(pod, deletion),
     ]

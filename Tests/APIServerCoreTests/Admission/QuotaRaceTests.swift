@@ -57,7 +57,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     var (cluster, server, _) = cluster()
     let view = cluster.view
     #expect(server.send("POST", pods, body: pod("y")).code == 201)
-    let intent = Intent.create(.pod, pod("x").object ?? JSONObject())
+    let intent = WriteIntent.create(.pod, pod("x").object ?? JSONObject())
     guard case .rejected(_, "Compare", _)? = cluster.commit(intent, in: view) else {
       Issue.record("the store took it")
       return
@@ -106,12 +106,12 @@ private func isWrite(_ call: StoreCall) -> Bool {
     var taken = 0
     var views = [cluster.view]
     for number in 0..<24 {
-      let isTerminating = random.below(2) == 0
+      let isTerminating = random.randomBelow(2) == 0
       let newPod = pod("p\(number)", isTerminating: isTerminating)
-      let server = servers[random.below(2)]
-      switch random.below(6) {
+      let server = servers[random.randomBelow(2)]
+      switch random.randomBelow(6) {
       case 0:
-        let view = views[random.below(views.count)]
+        let view = views[random.randomBelow(views.count)]
         if cluster.commit(.create(.pod, newPod.object ?? JSONObject()), in: view) == nil {
           taken += 1
         }
@@ -120,7 +120,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
         server.holds = { _ in false }
         server.release()
       default:
-        if random.below(2) == 0 { server.holds = isWrite }
+        if random.randomBelow(2) == 0 { server.holds = isWrite }
         sent.append((server, server.begin("POST", pods, body: newPod)))
       }
       views.append(cluster.view)

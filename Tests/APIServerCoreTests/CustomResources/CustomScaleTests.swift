@@ -73,7 +73,7 @@ import Testing
     create(Self.autoscalers, ["metadata": ["name": "h"], "spec": spec])
     harness.advance(.seconds(15))
     let window = UsageWindow(end: harness.moment.wall, length: .seconds(10))
-    let use = ["main": Usage(cpuNanocores: 100_000_000, memoryBytes: 1 << 20)]
+    let use = ["main": ResourceUsage(cpuNanocores: 100_000_000, memoryBytes: 1 << 20)]
     let reconciler = HarnessReconciler(AutoscalerReconciler(), on: harness)
     reconciler.usage = .measured(
       (cluster.get(Self.pods).json["items"]?.array ?? []).map {

@@ -54,7 +54,7 @@ struct RecordedLifecycle {
     #expect(groups.json["items"]?.array?.last?["metadata"]?["name"] == "e.example")
     #expect(cluster.get("/openapi/v3").json["paths"]?["apis/e.example/v1"] != nil)
     #expect(cluster.get("/openapi/v2").body.text.contains("\"example.e.v1.Life\""))
-    try HarnessReconciler(CustomAPIServices(), on: harness).runUntilIdle()
+    try HarnessReconciler(CustomAPIServiceReconciler(), on: harness).runUntilIdle()
     let service = cluster.get("/apis/apiregistration.k8s.io/v1/apiservices/v1.e.example").json
     let label = service["metadata"]?["labels"]?.object?.members.first
     let reported = [
@@ -93,7 +93,7 @@ struct RecordedLifecycle {
   }
 
   func replayDeletion() throws {
-    let reconciler = HarnessReconciler(DefinitionReconciler(), on: harness)
+    let reconciler = HarnessReconciler(CRDReconciler(), on: harness)
     cluster.define("Life")
     cluster.create("Life", "plain")
     cluster.create("Life", "held", ["metadata": ["name": "held", "finalizers": ["a.b/c"]]])

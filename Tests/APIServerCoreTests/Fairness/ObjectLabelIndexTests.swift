@@ -23,17 +23,17 @@ import Testing
 
   @Test func `the index matches a scan while objects change during and after indexing`() throws {
     var random = PRNG(seed: 19)
-    func value() -> String? { random.below(10) == 0 ? nil : "a\(random.below(20))" }
+    func value() -> String? { random.randomBelow(10) == 0 ? nil : "a\(random.randomBelow(20))" }
     var view = ClusterView((0..<2000).map { object($0, value()) })
     var index = ObjectLabelIndex()
     index.requestIndex(try scope("app=a1"), now: Instant(nanoseconds: 0))
     let scopes = try [scope("app=a1"), scope("app=a2", in: "w"), scope("app in (a3,a4,none)")]
     for round in 2..<Int64(14) {
       #expect(index.isDue == (index.candidates(of: scopes[0]) == nil))
-      index.fillSlice(from: view)
+      index.indexNextSlice(from: view)
       for _ in 0..<300 {
-        let new = object(random.below(2200), value(), revision: round)
-        let isGone = random.below(5) == 0
+        let new = object(random.randomBelow(2200), value(), revision: round)
+        let isGone = random.randomBelow(5) == 0
         let old = isGone ? view.remove(new.key) : view.put(new)
         index.apply([ObjectChange(revision: round, old: old, new: isGone ? nil : new)])
       }

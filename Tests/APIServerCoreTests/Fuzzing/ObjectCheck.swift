@@ -18,7 +18,7 @@ enum ObjectCheck {
       Issue.record("\(context): \(object.key) is no object", sourceLocation: source)
       return
     }
-    let problem = SchemaCheck.firstUndecodable(in: object.json, type: type)
+    let problem = SchemaValidator.firstDecodingProblem(in: object.json, type: type)
     #expect(problem == nil, "\(context): \(object.json.bytes)", sourceLocation: source)
     let errors = Validation.errors(
       in: object.json, replacing: object.json, of: key.kind, KindRules[key.kind])

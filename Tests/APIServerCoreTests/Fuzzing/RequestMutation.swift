@@ -22,11 +22,11 @@ struct RequestMutation {
   }
 
   mutating func chance(_ count: Int, in total: Int) -> Bool {
-    random.chance(Ratio(UInt64(count), in: UInt64(total)))
+    random.randomBool(Probability(UInt64(count), in: UInt64(total)))
   }
 
   mutating func pick<Element>(_ elements: [Element]) -> Element {
-    elements[random.below(elements.count)]
+    elements[random.randomBelow(elements.count)]
   }
 
   // MARK: - Requests
@@ -123,7 +123,7 @@ struct RequestMutation {
   private mutating func content(_ method: String, _ base: JSONValue?) -> (String?, Bytes) {
     var object = base ?? [:]
     object = object.putting(.string(pick(FuzzObjects.names)), at: ["metadata", "name"])
-    if chance(1, in: 2) { object = mutated(object, times: 1 + random.below(3)) }
+    if chance(1, in: 2) { object = mutated(object, times: 1 + random.randomBelow(3)) }
     switch method {
     case "PATCH": return patch(object)
     case "DELETE" where chance(1, in: 2):
@@ -139,7 +139,7 @@ struct RequestMutation {
   ]
 
   private mutating func fullBody(_ object: JSONValue) -> (String?, Bytes) {
-    switch random.below(10) {
+    switch random.randomBelow(10) {
     case 0: return ("application/yaml", Bytes(yaml(object)))
     case 1, 4, 5: return ("application/vnd.kubernetes.protobuf", protobuf(object))
     case 2:
@@ -150,9 +150,9 @@ struct RequestMutation {
   }
 
   private mutating func patch(_ object: JSONValue) -> (String?, Bytes) {
-    switch random.below(5) {
+    switch random.randomBelow(5) {
     case 0:
-      let count = random.below(5)
+      let count = random.randomBelow(5)
       let operations = (0..<count).map { _ in operation(object) }
       return ("application/json-patch+json", Bytes(corruptedText(.array(operations))))
     case 1: return ("application/merge-patch+json", Bytes(corruptedText(part(of: object))))
@@ -195,7 +195,7 @@ struct RequestMutation {
         pointer += "/\(member.name)"
         value = member.value
       case .array(let elements):
-        pointer += "/\(chance(1, in: 3) ? "-" : "\(random.below(elements.count + 2))")"
+        pointer += "/\(chance(1, in: 3) ? "-" : "\(random.randomBelow(elements.count + 2))")"
         value = elements.first ?? nil
       case .null, .bool, .number, .string, .object: return pointer
       }
@@ -219,7 +219,7 @@ struct RequestMutation {
       for member in object.members { object[member.name] = withDirectives(member.value) }
       guard chance(1, in: 8) else { return .object(object) }
       let member = object.members.last?.name ?? "x"
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0: object["$patch"] = .string(pick(["replace", "delete", "merge", "zz"]))
       case 1: object["$retainKeys"] = [.string(member)]
       case 2: object["$setElementOrder/\(member)"] = pick([[["name": "c"]], ["a"], [nil], 1])
@@ -265,15 +265,15 @@ struct RequestMutation {
     let goesDeeper = depth < 2 || chance(8, in: 10)
     switch value {
     case .object(var object) where !object.isEmpty && goesDeeper:
-      let name = object.members[random.below(object.count)].name
-      switch random.below(14) {
+      let name = object.members[random.randomBelow(object.count)].name
+      switch random.randomBelow(14) {
       case 0: object[name] = nil
       case 1: object[pick(["zz", "managedFields", "finalizers", "status", ""])] = pick(Self.values)
       default: object[name] = mutated(object[name] ?? nil, depth: depth + 1)
       }
       return .object(object)
     case .array(var elements) where !elements.isEmpty && goesDeeper:
-      let offset = random.below(elements.count)
+      let offset = random.randomBelow(elements.count)
       elements[offset] = mutated(elements[offset], depth: depth + 1)
       if chance(1, in: 4) { elements.append(elements[offset]) }
       return .array(elements)
@@ -296,15 +296,15 @@ struct RequestMutation {
   /// Applies a few random byte-level corruptions.
   mutating func corrupt(_ input: [UInt8]) -> [UInt8] {
     var bytes = input
-    for _ in 0..<random.below(8) {
-      guard !bytes.isEmpty else { return [UInt8(random.below(256))] }
-      let offset = random.below(bytes.count)
-      let end = min(bytes.count, offset + 1 + random.below(30))
-      switch random.below(5) {
-      case 0: bytes[offset] = UInt8(random.below(256))
+    for _ in 0..<random.randomBelow(8) {
+      guard !bytes.isEmpty else { return [UInt8(random.randomBelow(256))] }
+      let offset = random.randomBelow(bytes.count)
+      let end = min(bytes.count, offset + 1 + random.randomBelow(30))
+      switch random.randomBelow(5) {
+      case 0: bytes[offset] = UInt8(random.randomBelow(256))
       case 1: bytes.removeSubrange(offset...)
       case 2: bytes.removeSubrange(offset..<end)
-      case 3: bytes.insert(contentsOf: bytes[offset..<end], at: random.below(bytes.count))
+      case 3: bytes.insert(contentsOf: bytes[offset..<end], at: random.randomBelow(bytes.count))
       default: bytes.insert(contentsOf: Array("{[\"%/:,\\".utf8).shuffledBy(&random), at: offset)
       }
     }
@@ -316,7 +316,7 @@ struct RequestMutation {
 
 extension [UInt8] {
   fileprivate func shuffledBy(_ random: inout PRNG) -> [UInt8] {
-    let start = random.below(count)
+    let start = random.randomBelow(count)
     return Array(self[start...] + self[..<start])
   }
 }
@@ -335,7 +335,7 @@ extension JSONValue {
 extension Kind {
   /// Looks up the kind that a manifest specifies.
   init(of object: JSONValue) {
-    let kind = Kind.stored(
+    let kind = Kind.storedKind(
       apiVersion: object["apiVersion"]?.string ?? "", name: object["kind"]?.string ?? "")
     guard let kind else { preconditionFailure("no such kind: \(object.text())") }
     self = kind

@@ -8,12 +8,12 @@ import Protobuf
 extension RequestMutation {
   mutating func protobuf(_ object: JSONValue) -> Bytes {
     let wellFormed = encoded(object)
-    switch random.below(8) {
+    switch random.randomBelow(8) {
     case 0...3: return wellFormed
     case 4: return Bytes(corrupt(wellFormed.array))
     case 5: return wire(object)
     case 6:
-      return ProtobufObject.enveloped(
+      return ProtobufObject.wrapInEnvelope(
         message(depth: 0), apiVersion: object["apiVersion"]?.string ?? "",
         kind: object["kind"]?.string ?? "")
     default:
@@ -46,14 +46,14 @@ extension RequestMutation {
     buffer.write(raw(of: encoded(object)))
     // A repeated singular field, and fields that are unknown or have the wrong type.
     if chance(1, in: 2) { buffer.write(bytes: metadata(), field: 1) }
-    for _ in 0..<random.below(4) { field(into: &buffer, depth: 2) }
-    return ProtobufObject.enveloped(buffer.take(), apiVersion: apiVersion, kind: kind)
+    for _ in 0..<random.randomBelow(4) { field(into: &buffer, depth: 2) }
+    return ProtobufObject.wrapInEnvelope(buffer.take(), apiVersion: apiVersion, kind: kind)
   }
 
   /// meta/v1 ObjectMeta: name 1, namespace 3, uid 5, labels 11, finalizers 14.
   private mutating func metadata() -> Bytes {
     var meta = ByteBuffer()
-    for _ in 0..<1 + random.below(3) {
+    for _ in 0..<1 + random.randomBelow(3) {
       meta.write(string: pick(FuzzObjects.names + ["", "A_B", "\u{0}"]), field: 1)
     }
     if chance(1, in: 3) { meta.write(string: pick(["w", "other", ""]), field: 3) }
@@ -87,14 +87,14 @@ extension RequestMutation {
 
   private mutating func message(depth: Int) -> Bytes {
     var buffer = ByteBuffer()
-    for _ in 0..<random.below(5) { field(into: &buffer, depth: depth) }
+    for _ in 0..<random.randomBelow(5) { field(into: &buffer, depth: depth) }
     return buffer.take()
   }
 
   /// A field of any number and type.
   private mutating func field(into buffer: inout ByteBuffer, depth: Int) {
-    let number = UInt32(pick([1 + random.below(40), 1 + random.below(12), 1000, (1 << 29) - 1]))
-    switch random.below(9) {
+    let number = UInt32(pick([1 + random.randomBelow(40), 1 + random.randomBelow(12), 1000, (1 << 29) - 1]))
+    switch random.randomBelow(9) {
     case 0: buffer.write(varint: pick([0, 1, random.next(), .max]), field: number)
     case 1: buffer.write(fixed64: random.next(), field: number)
     case 2:

@@ -37,8 +37,8 @@ final class APIHarness {
     _ = startServer(settings: settings)
   }
 
-  var moment: Moment {
-    Moment(
+  var moment: ClockReading {
+    ClockReading(
       instant: now, wall: WallTime(milliseconds: Self.epoch + now.nanoseconds / 1_000_000 - 1000))
   }
 
@@ -294,7 +294,7 @@ final class APIHarnessServer {
 
   // MARK: - Running
 
-  func deliver(_ id: StoreWatchID, _ delivery: StoreDelivery) {
+  func deliver(_ id: StoreWatchID, _ delivery: StoreWatchDelivery) {
     guard isAlive, watches.contains(id) else { return }
     if case .compacted = delivery { watches.removeAll { $0 == id } }
     let event = APICore.Event.store(.delivered(id, delivery))
@@ -349,7 +349,7 @@ final class APIHarnessServer {
     case .delegate(let id, let call): delegated[id] = call
     case .page(let id, let request): pageRequests[id] = request
     case .history: Issue.record("the harness has no history")
-    case .decodeObjects(let page): inbox.append(.objectsDecoded(page.objects()))
+    case .decodeObjects(let page): inbox.append(.objectsDecoded(page.decodeObjects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .log(let note): notes.append(note)
     case .audit(let events): auditEvents += events

@@ -25,12 +25,12 @@ final class InMemoryStore {
       switch call {
       case .range(let request): return .range(try range(request))
       case .txn(let request):
-        let checked = try RequestCheck.transaction(request.encoded)
+        let checked = try RequestValidator.decodeValidTransaction(request.encoded)
         guard checked.isReadOnly else { return .txn(try apply(.transaction, request)) }
         var buffer = ByteBuffer()
-        try space.readOnlyTransaction(
+        try space.writeReadOnlyTxnResponse(
           checked, identity: nil, header: Self.header, into: &buffer)
-        return .txn(try RequestCheck.decode(buffer.bytes))
+        return .txn(try RequestValidator.decode(buffer.bytes))
       case .leaseGrant(let seconds):
         nextLease += 1
         return .leaseGrant(
@@ -49,10 +49,10 @@ final class InMemoryStore {
   }
 
   func range(_ request: RangeRequest) throws(KVError) -> RangeResponse {
-    let checked = try RequestCheck.range(request.encoded)
+    let checked = try RequestValidator.decodeValidRange(request.encoded)
     var buffer = ByteBuffer()
-    try space.range(checked, identity: nil, header: Self.header, into: &buffer)
-    return try RequestCheck.decode(buffer.bytes)
+    try space.writeRangeResponse(checked, identity: nil, header: Self.header, into: &buffer)
+    return try RequestValidator.decode(buffer.bytes)
   }
 
   /// The current value of a key.
@@ -83,7 +83,7 @@ final class InMemoryStore {
     } catch {
       preconditionFailure("not compacted: \(error)")
     }
-    while space.isCompacting { space.compactSlice(bytesMax: 1 << 20) }
+    while space.isCompacting { space.advanceCompaction(bytesMax: 1 << 20) }
   }
 
   /// Advances the clock and expires the leases that are due.
@@ -101,7 +101,7 @@ final class InMemoryStore {
       kind: kind, origin: Self.member, request: requests, identity: nil, body: body.encoded)
     let outcomes = apply([command])
     switch outcomes.items[0].result {
-    case .response(let range): return try RequestCheck.decode(outcomes.buffer.bytes[range])
+    case .response(let range): return try RequestValidator.decode(outcomes.buffer.bytes[range])
     case .rejected(let error): throw error
     }
   }
@@ -133,7 +133,7 @@ final class InMemoryStore {
   func close(stream: UInt64) { space.closeWatchStream(stream) }
 
   private func send(_ request: WatchRequest.RequestUnion, _ stream: UInt64) {
-    space.watch(
+    space.handleWatchRequest(
       stream: stream, request: WatchRequest(requestUnion: request), identity: nil, now: now,
       header: Self.header, into: &output)
   }
@@ -142,16 +142,16 @@ final class InMemoryStore {
   /// to each watch that `progressing` returns.
   func deliveries(
     progressing: (UInt64) -> [StoreWatchID]
-  ) -> [(stream: UInt64, StoreWatchID, StoreDelivery)] {
-    while space.pumpWatches(
+  ) -> [(stream: UInt64, StoreWatchID, StoreWatchDelivery)] {
+    while space.deliverWatchEvents(
       bytesMax: 1 << 20, now: now, progressPeriod: .seconds(600), header: Self.header,
       into: &output)
     {}
-    var deliveries: [(stream: UInt64, StoreWatchID, StoreDelivery)] = []
+    var deliveries: [(stream: UInt64, StoreWatchID, StoreWatchDelivery)] = []
     for item in output.items {
       let response: WatchResponse
       do throws(KVError) {
-        response = try RequestCheck.decode(output.buffer.bytes[item.bytes])
+        response = try RequestValidator.decode(output.buffer.bytes[item.bytes])
       } catch {
         preconditionFailure("a watch response is not protobuf: \(error)")
       }

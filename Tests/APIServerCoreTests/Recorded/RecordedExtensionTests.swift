@@ -99,7 +99,7 @@ import Testing
         try await group.waitForAll()
       }
     }
-    let compared = noted.with { $0 }
+    let compared = noted.withLock { $0 }
     let rows =
       Self.rows(of: "extensions.md", section: 0)
       + Self.rows(of: RecordedExpressions.file, section: 9)

@@ -11,5 +11,5 @@ struct RowLocation: Hashable, Sendable {
   @TaskLocal static var compared: Guarded<Set<RowLocation>>?
 
   /// Records that a response is being compared with the entire row.
-  func markCompared() { Self.compared?.with { _ = $0.insert(self) } }
+  func markCompared() { Self.compared?.withLock { _ = $0.insert(self) } }
 }

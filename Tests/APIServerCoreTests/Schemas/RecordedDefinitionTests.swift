@@ -55,7 +55,7 @@ import Testing
         let value: JSONValue = ["type": "object", "x-kubernetes-validations": written]
         return value.object ?? JSONObject()
       }
-      return SchemaDefinition.errors(
+      return SchemaDefinitionValidator.errors(
         in: schema(rules), at: "s", hasStatus: false, replacing: [schema(stored)]
       ).map(\.path)
     }

@@ -35,7 +35,7 @@ private struct Cipher: BackupCipher {
 
   private func entries(snapshotBytes: Int) -> [String: Bytes] {
     var random = PRNG(seed: UInt64(snapshotBytes))
-    let snapshot = Bytes((0..<snapshotBytes).map { _ in UInt8(random.below(256)) })
+    let snapshot = Bytes((0..<snapshotBytes).map { _ in UInt8(random.randomBelow(256)) })
     return ["store/snapshot.db": snapshot, "cluster/cluster.json": "{}", "volumes/n1/empty": ""]
   }
 
@@ -44,7 +44,7 @@ private struct Cipher: BackupCipher {
     var encoder = BackupEncoder(
       manifest, key: cipher.map { (parameters, $0) }, partBytes: 4096, makeHasher: Hasher.init)
     for (path, contents) in entries.sorted(by: { $0.key < $1.key }) {
-      try encoder.begin(path)
+      try encoder.beginEntry(path)
       encoder.write(contents)
     }
     try encoder.finish()
@@ -127,7 +127,7 @@ private struct Cipher: BackupCipher {
 
   @Test func `files of other formats and newer versions are rejected`() throws {
     func tar(_ path: String, _ contents: Bytes) -> Bytes {
-      let file = TarWriter.file(TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
+      let file = TarWriter.fileHeaderAndPadding(TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
       return Bytes(joining: [file.header, contents, file.padding, TarWriter.endOfArchive])
     }
     let noise = Bytes([UInt8](repeating: 7, count: 2000))

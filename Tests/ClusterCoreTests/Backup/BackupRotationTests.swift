@@ -13,8 +13,8 @@ import Testing
     var random = PRNG(seed: seed)
     var settings = BackupSettings()
     settings.interval = .seconds(3 * 3600)
-    if seed % 2 == 0 { settings.minuteOfDay = random.below(1440) }
-    let phases = (0..<3).map { (host: $0, second: random.below(60)) }.sorted {
+    if seed % 2 == 0 { settings.minuteOfDay = random.randomBelow(1440) }
+    let phases = (0..<3).map { (host: $0, second: random.randomBelow(60)) }.sorted {
       $0.second < $1.second
     }
     var schedules = (0..<3).map {
@@ -26,7 +26,7 @@ import Testing
     for minute in 0..<1440 {
       for (host, phase) in phases where host != lost || !isLost {
         let now = Self.time(seconds: minute * 60 + phase)
-        guard schedules[host].decide(settings, revision: 0, now: now, after: turn) == .backUp else {
+        guard schedules[host].decideAction(settings, revision: 0, now: now, after: turn) == .backUp else {
           continue
         }
         turn = VolumeBackupRun(
@@ -34,7 +34,7 @@ import Testing
         isLost = isLost || host == lost
         guard host != lost else { continue }
         turn?.isFinished = true
-        schedules[host].succeed(.init(time: now, location: "", sizeBytes: 1))
+        schedules[host].recordSuccess(.init(time: now, location: "", sizeBytes: 1))
         completed.append((host, minute * 60 + phase))
       }
     }

@@ -17,12 +17,12 @@ private func time(minutes: Int64) -> WallTime {
     -> BackupSchedule.Action
   {
     schedule = try #require(BackupSchedule(try JSONValue(parsing: Bytes(schedule.json.text()))))
-    return schedule.decide(settings, revision: revision, now: time(minutes: minutes))
+    return schedule.decideAction(settings, revision: revision, now: time(minutes: minutes))
   }
 
   private mutating func succeed(at minutes: Int64) {
-    schedule.begin(settingsRevision: 0, now: time(minutes: minutes))
-    schedule.succeed(.init(time: time(minutes: minutes), location: "/b", sizeBytes: 1))
+    schedule.beginAttempt(settingsRevision: 0, now: time(minutes: minutes))
+    schedule.recordSuccess(.init(time: time(minutes: minutes), location: "/b", sizeBytes: 1))
   }
 
   @Test mutating func `a backup is due at the start, after 12 hours, and once after a long outage`()
@@ -52,7 +52,7 @@ private func time(minutes: Int64) -> WallTime {
   @Test mutating func `a recorded time in the future does not delay the next backup`() throws {
     succeed(at: 500_000)
     #expect(try decide(at: 10) == .backUp)
-    schedule.begin(settingsRevision: 0, now: time(minutes: 500_000))
+    schedule.beginAttempt(settingsRevision: 0, now: time(minutes: 500_000))
     #expect(try decide(at: 10) == .backUp)
   }
 
@@ -60,8 +60,8 @@ private func time(minutes: Int64) -> WallTime {
     var attempts: [Int64] = []
     for minute in Int64(0)..<250 where try decide(at: minute) == .backUp {
       attempts.append(minute)
-      schedule.begin(settingsRevision: 0, now: time(minutes: minute))
-      if minute < 20 { schedule.fail("no space", now: time(minutes: minute)) }
+      schedule.beginAttempt(settingsRevision: 0, now: time(minutes: minute))
+      if minute < 20 { schedule.recordFailure("no space", now: time(minutes: minute)) }
     }
     #expect(attempts == [0, 1, 3, 7, 15, 31, 63, 123, 183, 243])
     #expect(try decide(at: 244, revision: 7) == .backUp)
@@ -73,9 +73,9 @@ private func time(minutes: Int64) -> WallTime {
   mutating func `a failed upload is retried without a new backup, unless the file is outdated`()
     throws
   {
-    schedule.begin(settingsRevision: 0, now: time(minutes: 0))
-    schedule.awaitUpload(of: "/b", now: time(minutes: 0))
-    schedule.fail("no route", now: time(minutes: 0))
+    schedule.beginAttempt(settingsRevision: 0, now: time(minutes: 0))
+    schedule.recordPendingUpload(of: "/b", now: time(minutes: 0))
+    schedule.recordFailure("no route", now: time(minutes: 0))
     #expect(try decide(at: 1) == .upload(path: "/b"))
     #expect(try decide(at: 720) == .backUp)
     #expect(try decide(at: 1, revision: 7) == .backUp)
@@ -109,12 +109,12 @@ private func time(minutes: Int64) -> WallTime {
   private let series = BackupSeries(.scheduled, host: "c1", clusterID: "0a1b2c3d")
 
   private func name(_ minutes: Int64) -> String {
-    series.name(at: time(minutes: minutes), .archive)
+    series.fileName(at: time(minutes: minutes), .archive)
   }
 
   @Test func `retention deletes only the oldest files of its own series`() {
     #expect(name(0) == "scheduled-c1-0a1b2c3d-20260131T120000Z.tar")
-    let encrypted = series.name(at: time(minutes: -1), .encryptedArchive)
+    let encrypted = series.fileName(at: time(minutes: -1), .encryptedArchive)
     let others = [
       "scheduled-c2-0a1b2c3d-20200131T120000Z.tar", "scheduled-c1-ffffffff-20200131T120000Z.tar",
       "pre-upgrade-c1-0a1b2c3d-20200131T120000Z.tar", "scheduled-c1-0a1b2c3d-keep.tar",
@@ -122,7 +122,7 @@ private func time(minutes: Int64) -> WallTime {
       "scheduled-c1-0a1b2c3d-20201331T120000Z.tar",
     ]
     let names = others + [name(2), name(0), encrypted, name(1)]
-    #expect(series.expired(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
+    #expect(series.expiredBackups(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
   }
 
   @Test func `backups of removed hosts expire only if newer ones satisfy the retention`() {
@@ -135,7 +135,7 @@ private func time(minutes: Int64) -> WallTime {
       "scheduled-c9-0a1b2c3d-20200131T120000Z.tar.keep",
     ]
     func expired(own: [String]) -> [String] {
-      series.expired(
+      series.expiredBackups(
         among: kept + removed + own, newest: name(0), retention: 2, currentHosts: ["c1", "c2"])
     }
     #expect(expired(own: [name(0)]) == [])
@@ -148,18 +148,18 @@ private func time(minutes: Int64) -> WallTime {
     throws
   {
     var (random, settings) = (PRNG(seed: seed), BackupSettings())
-    settings.retention = 1 + random.below(3)
+    settings.retention = 1 + random.randomBelow(3)
     var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
     var (files, lastCopies) = (Set<String>(), [String: String]())
     for step in Int64(0)..<40 {
-      let missing = ["a", "b", "c"].filter { _ in step > 0 && random.below(4) > 0 }
+      let missing = ["a", "b", "c"].filter { _ in step > 0 && random.randomBelow(4) > 0 }
       for volume in ["a", "b", "c"] where !missing.contains(volume) {
         lastCopies[volume] = name(step)
       }
       files.insert(name(step))
       schedule = try #require(BackupSchedule(schedule.json))
       files.subtract(
-        schedule.localRetention.expired(
+        schedule.localRetention.expiredBackups(
           among: Array(files), of: series, newest: name(step), missingVolumes: missing,
           settings: settings, currentHosts: ["c1"]))
       #expect(
@@ -177,7 +177,7 @@ private func time(minutes: Int64) -> WallTime {
     for newest in (Int64(-80)...0).map({ name($0 * 720) }) {
       files.insert(newest)
       files.subtract(
-        schedule.localRetention.expired(
+        schedule.localRetention.expiredBackups(
           among: Array(files), of: series, newest: newest, missingVolumes: [], settings: settings,
           currentHosts: ["c1"]))
     }
@@ -186,25 +186,25 @@ private func time(minutes: Int64) -> WallTime {
   }
 
   @Test func `retention deletes nothing if the new backup is missing`() {
-    #expect(series.expired(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
+    #expect(series.expiredBackups(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
   }
 
   @Test(arguments: UInt64(0)..<20)
   func `retention keeps the latest backups after the clock has jumped`(seed: UInt64) {
     var random = PRNG(seed: seed)
-    let retention = 1 + random.below(5)
+    let retention = 1 + random.randomBelow(5)
     var (minutes, sinceJump) = (Int64(0), [String]())
     var files: Set<String> = []
     for step in 1...100 {
-      if random.below(8) == 0 {
-        minutes += Int64(random.below(2_000_000)) - 1_000_000
+      if random.randomBelow(8) == 0 {
+        minutes += Int64(random.randomBelow(2_000_000)) - 1_000_000
         sinceJump = []
       }
       minutes += 720
       files.insert(name(minutes))
       sinceJump.append(name(minutes))
       files.subtract(
-        series.expired(among: Array(files), newest: name(minutes), retention: retention))
+        series.expiredBackups(among: Array(files), newest: name(minutes), retention: retention))
       #expect(files.count == min(step, retention))
       #expect(files.isSuperset(of: sinceJump.suffix(retention)))
     }

@@ -13,7 +13,7 @@ private func time(_ seconds: Int64) -> WallTime {
   ) {
     var conflict = RestoreConflict()
     let restore = RestoreConflict.restoreTime(age: Int64(age), now: time(0))
-    conflict.observeServing(uptime: .seconds(uptime), restore: restore, now: time(0))
+    conflict.recordServing(uptime: .seconds(uptime), restore: restore, now: time(0))
     #expect(RestoreConflict(conflict.json).hasServed(since: restore) == keepsRunning)
   }
 
@@ -34,9 +34,9 @@ private func time(_ seconds: Int64) -> WallTime {
     var conflict = RestoreConflict()
     let address = IPv4Address(bits: 0xC000_0201)
     for second in Int64(0)...100 {
-      conflict.observeOther(at: address, now: time(second))
-      #expect(RestoreConflict(conflict.json).otherCluster(at: time(second + 15)) == address)
+      conflict.recordOtherCluster(at: address, now: time(second))
+      #expect(RestoreConflict(conflict.json).otherClusterAddress(at: time(second + 15)) == address)
     }
-    #expect(conflict.otherCluster(at: time(130)) == nil)
+    #expect(conflict.otherClusterAddress(at: time(130)) == nil)
   }
 }

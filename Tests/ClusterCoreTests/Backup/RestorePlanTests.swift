@@ -70,11 +70,11 @@ private func later(_ seconds: Int64) -> WallTime {
     var backups: [(revision: Int64, created: WallTime)] = []
     for _ in 0..<20 {
       backups.append((revision, later(seconds)))
-      let elapsed = Int64(1 + random.below(2000))
+      let elapsed = Int64(1 + random.randomBelow(2000))
       seconds += elapsed
-      revision += elapsed * Int64(random.below(100_000))
-      let backup = backups[random.below(backups.count)]
-      let increase = RestoreRevision.increase(
+      revision += elapsed * Int64(random.randomBelow(100_000))
+      let backup = backups[random.randomBelow(backups.count)]
+      let increase = RestoreRevision.revisionBump(
         snapshot: backup.revision, created: backup.created, current: nil, now: later(seconds))
       #expect(backup.revision + increase > revision)
       revision = backup.revision + increase
@@ -83,7 +83,7 @@ private func later(_ seconds: Int64) -> WallTime {
   }
 
   @Test func `the new revision exceeds that of a store which is ahead of the clock`() {
-    let increase = RestoreRevision.increase(
+    let increase = RestoreRevision.revisionBump(
       snapshot: 7, created: created, current: 1 << 49, now: later(1))
     #expect(7 + increase > 1 << 49)
   }
@@ -97,7 +97,7 @@ private func later(_ seconds: Int64) -> WallTime {
 
   private var history: HostHistory {
     var history = HostHistory()
-    history.record(stored, removed: [])
+    history.recordHosts(stored, removed: [])
     return history
   }
 
@@ -134,7 +134,7 @@ private func later(_ seconds: Int64) -> WallTime {
 
   @Test func `a rollback keeps all hosts, including those that joined later`() throws {
     var history = history
-    history.record(HostList([Self.host("c3", 5, .all)]), removed: [])
+    history.recordHosts(HostList([Self.host("c3", 5, .all)]), removed: [])
     let hosts = try RestoredHosts(existing: stored["c1"]!, history: history, removesServers: false)
     let records = hosts.records(replacing: stored)
     #expect(hosts.history.removed.isEmpty)

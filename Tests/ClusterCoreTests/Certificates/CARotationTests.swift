@@ -15,15 +15,15 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 
   @Test func `a certificate is due for renewal from two thirds of its lifetime on`() {
     let due = [0, 239, 240, 360, 5000].map {
-      lifetime(0, 360).isDue(at: time(day: $0), validity: year)
+      lifetime(0, 360).isRenewalDue(at: time(day: $0), validity: year)
     }
     #expect(due == [false, false, true, true, true])
   }
 
   @Test func `a certificate is due if it would outlast the currently configured validity`() {
-    #expect(lifetime(0, 360).isDue(at: time(day: 1), validity: year / 4))
-    #expect(lifetime(10, 370).isDue(at: time(day: 9), validity: year))
-    #expect(!lifetime(0, 360).isDue(at: WallTime(milliseconds: -30_000), validity: year))
+    #expect(lifetime(0, 360).isRenewalDue(at: time(day: 1), validity: year / 4))
+    #expect(lifetime(10, 370).isRenewalDue(at: time(day: 9), validity: year))
+    #expect(!lifetime(0, 360).isRenewalDue(at: WallTime(milliseconds: -30_000), validity: year))
   }
 }
 
@@ -35,7 +35,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     -> [CARotationState.Step]
   {
     var performed: [CARotationState.Step] = []
-    while let step = rotation.step(at: time(day: today), under: settings) {
+    while let step = rotation.dueStep(at: time(day: today), under: settings) {
       performed.append(step)
       switch step {
       case .introduce: rotation.successor = lifetime(today, today + 3650)
@@ -66,7 +66,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     for _ in 0..<200 {
       var (rotation, today) = (CARotationState(signer: lifetime(0, 3650)), Int64(0))
       for _ in 0..<40 {
-        today += Int64(random.below(random.below(2) == 0 ? 400 : 6000))
+        today += Int64(random.randomBelow(random.randomBelow(2) == 0 ? 400 : 6000))
         _ = runDueSteps(&rotation, onDay: today)
         #expect(rotation.signer.end > time(day: today + 300))
         #expect(rotation.predecessors.allSatisfy { $0.end > time(day: today) })

@@ -21,7 +21,7 @@ import Testing
   }
 
   func script(_ listing: String, _ rules: [FirewallRule]) -> [String] {
-    let update = IPTablesListing(listing, family: .v4).update(to: rules)
+    let update = IPTablesListing(listing, family: .v4).planUpdate(to: rules)
     return (update.script ?? "").split(byte: "\n").map(String.init)
   }
 
@@ -93,7 +93,7 @@ import Testing
 
   @Test func `every rich rule of firewalld limits the source or the port`() {
     let old = #"rule family="ipv4" source address="192.0.2.9/32" accept"#
-    let update = FirewalldPolicy.update(from: [.forward: [old]], activeZones: "", to: rules)
+    let update = FirewalldPolicy.planUpdate(from: [.forward: [old]], activeZones: "", to: rules)
     let lines = (update.script ?? "").split(byte: "\n").filter { $0.hasPrefix("--policy") }.map(
       String.init)
     #expect(
@@ -103,7 +103,7 @@ import Testing
 
   @Test func `the pod range gets a firewalld zone unless it has one`() {
     func addsRange(besides zones: String) -> Bool? {
-      FirewalldPolicy.update(from: [:], activeZones: zones, to: rules).script?
+      FirewalldPolicy.planUpdate(from: [:], activeZones: zones, to: rules).script?
         .contains(bytes: "--zone=keelson --add-source=10.244.0.0/16")
     }
     #expect(addsRange(besides: "public (default)\n  interfaces: eth0\n") == true)

@@ -143,7 +143,7 @@ extension HealthSnapshot {
   }
 
   @Test mutating func `a slow response is not reported as clock skew`() {
-    snapshot.hosts[1].measureClock(sent: time(days: -1), received: time(days: 1))
+    snapshot.hosts[1].setClockOffset(sent: time(days: -1), received: time(days: 1))
     #expect(snapshot.ids == [])
   }
 
@@ -254,7 +254,7 @@ extension HealthSnapshot {
     #expect(reports.count > 200)
     for report in reports {
       snapshot.hosts[1].response = .report(report)
-      snapshot.hosts[1].measureClock(sent: now, received: now)
+      snapshot.hosts[1].setClockOffset(sent: now, received: now)
       let health = ClusterHealth(snapshot)
       #expect(health.json["needsAction"] == .bool(!health.text.contains("No problems found")))
     }

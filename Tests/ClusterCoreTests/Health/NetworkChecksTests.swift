@@ -11,7 +11,7 @@ private func time(_ seconds: Int) -> Instant {
   func `a round has at most three peers, and every pair is tested eventually`(count: Int) {
     let others = (1..<count).map { "n\($0)" }
     var checks = NetworkChecks(node: "n1a")
-    let rounds = (0..<count).map { _ in checks.peers(among: others) }
+    let rounds = (0..<count).map { _ in checks.peersToTest(among: others) }
     #expect(rounds.allSatisfy { Set($0).count == min(3, others.count) && $0.count <= 3 })
     #expect(Set(rounds.joined()) == Set(others))
   }
@@ -19,11 +19,11 @@ private func time(_ seconds: Int) -> Instant {
   @Test func `a failure is reported only if it persists, and its peer stays selected`() {
     var checks = NetworkChecks(node: "a")
     let others = ["b", "c", "d", "e", "f"]
-    let peer = checks.peers(among: others)[2]
+    let peer = checks.peersToTest(among: others)[2]
     for second in [0, 3, 6, 19, 20] {
       checks.record([.podToPeer(peer): "lost", .dns: second == 6 ? nil : "lost"], at: time(second))
       let subjects = checks.problems(at: time(second), peerFix: "").map(\.subject)
-      #expect(subjects == (second == 20 ? [peer] : []) && checks.peers(among: others)[2] == peer)
+      #expect(subjects == (second == 20 ? [peer] : []) && checks.peersToTest(among: others)[2] == peer)
     }
   }
 
@@ -40,12 +40,12 @@ private func time(_ seconds: Int) -> Instant {
 
 @Suite struct `The standby of an add-on` {
   @Test func `the first live host runs the add-on while the owner is down, and briefly after`() {
-    var decisions = ["b": StandbyDecision(), "c": StandbyDecision()]
+    var decisions = ["b": StandbyDecider(), "c": StandbyDecider()]
     var running: Set<String> = []
     for second in stride(from: 0, through: 200, by: 10) {
       let live: Set<String> = (10..<100).contains(second) ? ["b", "c"] : ["a", "b", "c"]
       for own in ["b", "c"] {
-        let step = decisions[own]?.step(
+        let step = decisions[own]?.nextStep(
           localHost: own, owner: "a", liveHosts: live, isRunning: running.contains(own),
           at: time(second))
         if step == .start { running.insert(own) }

@@ -10,14 +10,14 @@ import Testing
     for index in 0..<4 { snapshot.edit(index) { $0.hasTestPods = true } }
   }
 
-  private mutating func report(_ kind: Problem.Kind, about subject: String, on index: Int) {
-    let problem = Problem(kind, subject: subject, "failed", fix: "fix it")
+  private mutating func report(_ kind: OperationalProblem.Kind, about subject: String, on index: Int) {
+    let problem = OperationalProblem(kind, subject: subject, "failed", fix: "fix it")
     snapshot.edit(index) { $0.problems.append(.init(problem, of: "p")) }
   }
 
-  @Test(arguments: Problem.Kind.allCases)
+  @Test(arguments: OperationalProblem.Kind.allCases)
   mutating func `each kind of problem needs action, also after encoding and decoding`(
-    kind: Problem.Kind
+    kind: OperationalProblem.Kind
   ) throws {
     report(kind, about: "c1", on: 3)
     let sent = try #require(snapshot.hosts[3].report)
@@ -68,9 +68,9 @@ import Testing
     let host = Host(name: "c1", address: try #require(IPv4Address("192.0.2.1")), roles: .all)
     report(.volumeFull, about: "persistentvolumeclaim/a/b", on: 0)
     let check = RebootCheck(status: ClusterHealth(snapshot).json)
-    #expect(check.degradation == nil && check.downtime(without: host) == nil)
+    #expect(check.degradation == nil && check.lostService(without: host) == nil)
     let small = RebootCheck(status: ClusterHealth(healthy(controlHosts: 2)).json)
-    #expect(small.downtime(without: host) == "the store has no quorum")
+    #expect(small.lostService(without: host) == "the store has no quorum")
     snapshot.powerOff(3)
     #expect(RebootCheck(status: ClusterHealth(snapshot).json).degradation != nil)
     #expect(RebootCheck(status: .null).degradation != nil)

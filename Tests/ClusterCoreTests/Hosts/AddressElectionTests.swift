@@ -12,7 +12,7 @@ private struct Link {
   var (inboundBlocked, outboundBlocked): (Int?, Int?)
   private(set) var everHeld: Set<Int> = []
   private(set) var moves = 0
-  private var elections: [AddressElection]
+  private var elections: [VirtualIPElection]
   private let phases: [Int]
   private var milliseconds = 0
 
@@ -22,7 +22,7 @@ private struct Link {
     var random = PRNG(seed: seed)
     phases = (0..<3).map { _ in Int(random.next() % 20) * 10 }
     elections = Self.addresses.map {
-      AddressElection(localAddress: $0, isHolder: false, now: Instant(nanoseconds: 0))
+      VirtualIPElection(localAddress: $0, isHolder: false, now: Instant(nanoseconds: 0))
     }
     advance(2000)
     (moves, everHeld) = (0, [])
@@ -122,7 +122,7 @@ private struct Link {
 
   @Test func `a host that was itself stalled does not claim the address`() {
     let (start, own) = (Instant(nanoseconds: 0), IPv4Address(bits: 1))
-    var election = AddressElection(localAddress: own, isHolder: false, now: start)
+    var election = VirtualIPElection(localAddress: own, isHolder: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
   }
@@ -131,7 +131,7 @@ private struct Link {
     for delay in stride(from: 200, through: 2000, by: 50) {
       for late in 0..<10 {
         var now = Instant(nanoseconds: 0)
-        var election = AddressElection(
+        var election = VirtualIPElection(
           localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
         for tick in 0..<20 {
           now = now + .milliseconds(tick == late ? delay : 200)
@@ -146,7 +146,7 @@ private struct Link {
   @Test(arguments: [200, 550, 850])
   func `a host whose ticks are all late still claims and releases the address`(interval: Int) {
     var now = Instant(nanoseconds: 0)
-    var election = AddressElection(localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
+    var election = VirtualIPElection(localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
     for hasOtherHolder in [false, true, false] {
       for _ in 0..<10 {
         now = now + .milliseconds(interval)

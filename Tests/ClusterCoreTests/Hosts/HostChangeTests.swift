@@ -21,7 +21,7 @@ private struct ClusterModel: Equatable {
   func steps(_ request: HostChange.Request, addresses: [UInt32] = [1, 2]) throws(HostChangeError)
     -> [HostChange.Step]
   {
-    var observed = HostChange.Observed(host: own, hosts: stored, addresses: addresses.map(address))
+    var observed = HostChange.ObservedState(host: own, hosts: stored, addresses: addresses.map(address))
     observed.rolesWithFiles = rolesWithFiles
     return try HostChange.steps(for: request, observed)
   }
@@ -47,7 +47,7 @@ private struct ClusterModel: Equatable {
   var record: Host { stored["own"] ?? own }
 
   private mutating func update(_ host: Host) throws {
-    let changed = try stored.record(changedTo: host, reserved: ReservedAddresses())
+    let changed = try stored.hostRecord(changedTo: host, reserved: ReservedAddresses())
     stored = HostList(stored.hosts.filter { $0.name != "own" } + [changed])
   }
 }
@@ -118,19 +118,19 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
       (UInt32(100), .addressReserved(address(100))),
     ] {
       desired.address = address(last)
-      #expect(throws: error) { try model.stored.record(changedTo: desired, reserved: reserved) }
+      #expect(throws: error) { try model.stored.hostRecord(changedTo: desired, reserved: reserved) }
     }
     (desired.address, desired.podRangeIndex) = (address(2), 9)
-    #expect(try model.stored.record(changedTo: desired, reserved: reserved).podRangeIndex == 0)
+    #expect(try model.stored.hostRecord(changedTo: desired, reserved: reserved).podRangeIndex == 0)
     desired.uid = "other"
     #expect(throws: HostChangeError.notRegistered("own")) {
-      try model.stored.record(changedTo: desired, reserved: reserved)
+      try model.stored.hostRecord(changedTo: desired, reserved: reserved)
     }
   }
 }
 
 @Suite struct `The conversion of a single-host cluster` {
-  private let observed = ClusterConversion.Observed(host: host("n1", 1, .all), nodes: ["n1", "n2"])
+  private let observed = ClusterConversion.ObservedState(host: host("n1", 1, .all), nodes: ["n1", "n2"])
 
   @Test func `every conversion step leaves a complete cluster`() throws {
     var (isStopped, hasOld, hasCopy, hasKeys, isConverted) = (false, true, false, false, false)
@@ -169,11 +169,11 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     var report = HostAgentReport(version: "1.0.0")
     report.hasHostCertificates = true
     var history = HostHistory()
-    history.record(added, hosts: HostList([first, second]), reports: ["1": report])
+    history.recordRevocations(added, hosts: HostList([first, second]), reports: ["1": report])
     #expect(history.revocations == added)
-    history.record(added, hosts: HostList([first, second]), reports: ["1": report, "2": report])
+    history.recordRevocations(added, hosts: HostList([first, second]), reports: ["1": report, "2": report])
     history = HostHistory(history.json)
-    history.record(added, hosts: HostList([first, second]), reports: [:])
+    history.recordRevocations(added, hosts: HostList([first, second]), reports: [:])
     #expect(history.revocations["3"]?.includesSharedNames == true)
   }
 }

@@ -13,9 +13,9 @@ import Testing
   @Test func `an unlisted host may register again unless it was removed`() {
     var history = HostHistory()
     #expect(history.registration(of: node(2), in: HostList([node(1)])) == .missing)
-    history.record(HostList([node(1)]), removed: [node(2).uid])
+    history.recordHosts(HostList([node(1)]), removed: [node(2).uid])
     let restored = HostList([node(1), node(2)])
-    history.record(restored, removed: [])
+    history.recordHosts(restored, removed: [])
     #expect(HostHistory(history.json) == history)
     #expect(history.registration(of: node(2), in: restored) == .removed)
     #expect(history.excludingRemoved(restored) == HostList([node(1)]))
@@ -25,16 +25,16 @@ import Testing
     let old = node(2, uidLength: 16)
     var history = HostHistory()
     #expect(history.registration(of: old, in: HostList([node(1)])) == .removed)
-    history.record(HostList([node(1), old]), removed: [])
+    history.recordHosts(HostList([node(1), old]), removed: [])
     #expect(history.registration(of: old, in: HostList([node(1)])) == .missing)
   }
 
   @Test func `an unlisted host keeps its name and pod range until it is removed`() {
     let (all, restored) = (HostList([node(1), node(2)]), HostList([node(1)]))
     var history = HostHistory()
-    history.record(all, removed: [])
+    history.recordHosts(all, removed: [])
     #expect(history.includingMissing(restored) == all)
-    history.record(restored, removed: [node(2).uid])
+    history.recordHosts(restored, removed: [node(2).uid])
     #expect(history.includingMissing(restored) == restored)
   }
 
@@ -53,7 +53,7 @@ import Testing
     for other in [host("n2", 1), host("n1", 2), sameRange] {
       var history = HostHistory()
       #expect(history.registration(of: node(2), in: HostList([other])) == .conflicting(other))
-      history.record(HostList(), removed: [other.uid])
+      history.recordHosts(HostList(), removed: [other.uid])
       #expect(history.registration(of: node(2), in: HostList([other])) == .missing)
     }
   }

@@ -13,7 +13,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
 
   private func admit(_ joiningHost: Host, to list: HostList) throws(HostList.Rejection) -> Host {
-    try list.admit(joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
+    try list.admittedRecord(joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
   }
 
   private func filled(with count: UInt32) throws -> HostList {
@@ -39,7 +39,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 
   @Test func `lets a host be replaced only once, with a token for that host`() throws {
     func replace(in list: HostList, as uid: String, token name: String?) throws -> Host {
-      try list.admit(
+      try list.admittedRecord(
         host("h2", 3), as: uid, podRange: range, apiAddress: nil,
         replacing: name.map { .init(name: $0, uid: "new") }, hasNode: true)
     }
@@ -87,8 +87,8 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     var joining = host("joining", 4, .all)
     joining.isServing = false
     let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
-    for name in ["b", "n", "joining"] { try list.checkRemoval(of: name) }
-    let rejection = #expect(throws: HostList.Rejection.self) { try list.checkRemoval(of: "a") }
+    for name in ["b", "n", "joining"] { try list.requireRemovableHost(of: name) }
+    let rejection = #expect(throws: HostList.Rejection.self) { try list.requireRemovableHost(of: "a") }
     #expect(
       rejection?.message
         == "cannot remove a: it is the cluster's last host with the role control-plane; "
@@ -128,17 +128,17 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   }
 
   @Test func `grants only its roles, requires its secret, and expires`() {
-    let grant = JoinGrant(digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
+    let grant = JoinTokenGrant(digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
     #expect(grant.rejectionReason(to: .node, digest: "d", at: before) == nil)
-    #expect(grant.rejectionReason(to: .node, digest: "d", at: end) == JoinGrant.unknownTokenMessage)
+    #expect(grant.rejectionReason(to: .node, digest: "d", at: end) == JoinTokenGrant.unknownTokenMessage)
     #expect(
-      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinGrant.unknownTokenMessage)
+      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinTokenGrant.unknownTokenMessage)
     #expect(
       grant.rejectionReason(to: .all, digest: "d", at: before)?.contains(
         "only the roles store,node;")
         == true)
-    #expect(JoinGrant(grant.json) == grant)
+    #expect(JoinTokenGrant(grant.json) == grant)
   }
 }
 
@@ -153,7 +153,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     version: String, roles: HostRoles, isAllowed: Bool
   ) {
     #expect(
-      (VersionSkew.violation(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
+      (VersionSkew.skewViolation(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
   }
 
   @Test(arguments: [
@@ -168,8 +168,8 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test(arguments: [HostRoles.node, .controlPlane])
   func `this version is compatible with the released version`(roles: HostRoles) {
     #expect(
-      VersionSkew.violation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
+      VersionSkew.skewViolation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
     #expect(
-      VersionSkew.violation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
+      VersionSkew.skewViolation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
   }
 }

@@ -63,10 +63,10 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   {
     var (joining, node, history) = (record("b", 2, .store), record("n", 3, .node), HostHistory())
     (joining.isServing, node.isServing) = (false, false)
-    history.record(HostList([joining, node]), removed: [])
+    history.recordHosts(HostList([joining, node]), removed: [])
     func server(_ host: Host) throws -> Host? {
-      try HostCertificate(name: host.name, uids: [host.uid])
-        .server(in: HostList(), history: history)
+      try HostCertificateIdentity(name: host.name, uids: [host.uid])
+        .serverRecord(in: HostList(), history: history)
     }
     #expect(try server(joining) == joining)
     #expect(try server(node) == nil)
@@ -75,7 +75,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   @Test func `a removal warns if the store tolerates fewer failures afterward`() {
     let warnings = (1...5).map { (count: UInt32) in
       let list = HostList((1...count).map { record("h\($0)", $0) })
-      return HostRemovalPlan.toleranceWarning(removing: record("h1", 1), from: list) != nil
+      return HostRemovalPlan.faultToleranceWarning(removing: record("h1", 1), from: list) != nil
     }
     #expect(warnings == [false, false, true, false, true])
   }
@@ -98,7 +98,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     )
     report.caGeneration = reported
     let node = record("n", 2, .node)
-    plan.hosts = RotationPlan.Hosts(
+    plan.hosts = RotationPlan.ReportingHosts(
       HostList([record("a", 1), node]), excluding: "a", reports: [node.uid: report], generation: 2)
     return plan
   }
@@ -126,8 +126,8 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test func `an automatic promotion waits for half of the old CA's remaining validity`() {
-    #expect(plan(day: 2451, reported: 2).nextTime(from: introduced) == time(day: 2815))
-    #expect(plan(day: 2451, reported: 1).nextTime(from: introduced) == time(day: 3050))
+    #expect(plan(day: 2451, reported: 2).nextStepTime(from: introduced) == time(day: 2815))
+    #expect(plan(day: 2451, reported: 1).nextStepTime(from: introduced) == time(day: 3050))
   }
 
   @Test func `a cluster that was off for years performs only one rotation step`() throws {

@@ -61,7 +61,7 @@ private struct SimulatedSupervisor {
 
   mutating func send(_ events: ProcessSupervision.Event...) {
     var effects: [ProcessSupervision.Effect] = []
-    core.step(events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    core.step(events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     for case .wake(let time) in effects { due = time }
     for effect in effects {
       switch effect {
@@ -82,7 +82,7 @@ private struct SimulatedSupervisor {
   }
 
   private var sample: ProcessSample {
-    let activity: ProcessSample.Activity =
+    let activity: ProcessSample.ThreadActivity =
       switch behavior {
       case .healthy, .deadlocked: .sleeping
       case .stopped: .stopped

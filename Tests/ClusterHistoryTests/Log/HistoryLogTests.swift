@@ -9,7 +9,7 @@ extension HistoryLog {
   /// Opens a log with small segments.
   init(on disk: SimulatedDisk, keyName: UInt64 = 1, storeRevision: Int64 = .max) throws {
     try self.init(
-      on: disk, key: SimulatedKey(name: keyName), storeRevision: storeRevision, segmentBytes: 300
+      on: disk, key: SimulatedEncryptionKey(name: keyName), storeRevision: storeRevision, segmentBytes: 300
     ) { _ in }
   }
 
@@ -32,19 +32,19 @@ extension HistoryLog {
 
   mutating func writeRandomChanges(_ count: Int, _ random: inout PRNG) throws {
     for _ in 0..<count {
-      let value = random.below(4) == 0 ? nil : "value \(manifest.revision)"
-      try write(value, to: Self.names[random.below(Self.names.count)])
+      let value = random.randomBelow(4) == 0 ? nil : "value \(manifest.revision)"
+      try write(value, to: Self.names[random.randomBelow(Self.names.count)])
     }
   }
 
   /// Returns nil if the object did not exist.
   func value(of name: String, at revision: Int64 = .max) throws -> String? {
     try index.entry(of: Self.key(name), at: revision).flatMap {
-      $0.operation == .remove ? nil : try value($0).text
+      $0.operation == .remove ? nil : try readValue($0).text
     }
   }
 
-  func records() throws -> [HistoryRecord] { try index.entries.map(record) }
+  func records() throws -> [HistoryRecord] { try index.entries.map(readRecord) }
 }
 
 @Suite struct `The history log` {
@@ -67,7 +67,7 @@ extension HistoryLog {
     var (log, random) = (try HistoryLog(on: disk), PRNG(seed: 2))
     var states: [Int64: [String: String]] = [1: [:]]
     for number in 0..<100 {
-      let (name, value) = (HistoryLog.names[random.below(5)], number % 4 == 3 ? nil : "v\(number)")
+      let (name, value) = (HistoryLog.names[random.randomBelow(5)], number % 4 == 3 ? nil : "v\(number)")
       var state = states[log.manifest.revision] ?? [:]
       state[name] = value
       try log.write(value, to: name)
@@ -96,7 +96,7 @@ extension HistoryLog {
       try log.commit()
       let old = try log.records()
       try log.writeRandomChanges(15, &random)
-      if expires { try log.expire(through: WallTime(milliseconds: 12_000), bytesMax: 1 << 20) }
+      if expires { try log.expireChanges(through: WallTime(milliseconds: 12_000), bytesMax: 1 << 20) }
       let new = try log.records()
       disk.operationsBeforeCrash = Int(seed % 20)
       let isCommitted = (try? log.commit()) != nil
@@ -130,8 +130,8 @@ extension HistoryLog {
     let damages: [(SimulatedDisk) -> Void] =
       stride(from: 0, to: segment.length, by: 7).flatMap { offset -> [(SimulatedDisk) -> Void] in
         [
-          { $0.alter(path) { $0[offset] ^= 1 } },
-          { $0.alter(path) { $0.removeSubrange(offset...) } },
+          { $0.tamperWithFile(path) { $0[offset] ^= 1 } },
+          { $0.tamperWithFile(path) { $0.removeSubrange(offset...) } },
         ]
       } + [{ $0.delete(path) }]
     for damage in damages {
@@ -144,18 +144,18 @@ extension HistoryLog {
 
   @Test func `damage after the log was opened is an error and not an empty value`() throws {
     let log = try committedLog()
-    disk.alter(HistoryManifest.Segment.path(log.manifest.segments[0].number)) { $0[20] ^= 1 }
-    #expect(throws: HistoryError.self) { try log.value(log.index.entries[0]) }
+    disk.tamperWithFile(HistoryManifest.Segment.path(log.manifest.segments[0].number)) { $0[20] ^= 1 }
+    #expect(throws: HistoryError.self) { try log.readValue(log.index.entries[0]) }
   }
 
   @Test(arguments: ["another key", "an older store", "a damaged manifest"])
   func `a history that cannot be continued is moved aside and not deleted`(cause: String) throws {
     let revision = try committedLog().manifest.revision
     let files = try disk.list(nil).sorted()
-    if cause == "a damaged manifest" { disk.alter(HistoryManifest.path) { $0[30] ^= 1 } }
+    if cause == "a damaged manifest" { disk.tamperWithFile(HistoryManifest.path) { $0[30] ^= 1 } }
     var archive: FilePath?
     let log = try HistoryLog(
-      on: disk, key: SimulatedKey(name: cause == "another key" ? 2 : 1),
+      on: disk, key: SimulatedEncryptionKey(name: cause == "another key" ? 2 : 1),
       storeRevision: cause == "an older store" ? revision - 1 : revision, segmentBytes: 300
     ) { archive = $0 }
     #expect(log.index.entries.isEmpty)
@@ -195,9 +195,9 @@ extension HistoryLog {
     }
     try log.commit()
     let key = Bytes(joining: ["/history/purges", HistoryLog.key("a/1")])
-    try log.purge([#require(Purge(KeyValue(key: key, modRevision: log.manifest.revision)))])
+    try log.purge([#require(PurgeRequest(KeyValue(key: key, modRevision: log.manifest.revision)))])
     try log.commit()
-    #expect(try log.index.entries.map(log.value) == ["old", "new", "changed"])
+    #expect(try log.index.entries.map(log.readValue) == ["old", "new", "changed"])
     #expect(try !hasFile(containing: "leaked") && hasFile(containing: "changed"))
   }
 }

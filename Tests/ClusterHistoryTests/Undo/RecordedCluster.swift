@@ -84,7 +84,7 @@ final class RecordedCluster {
     _ transaction: ObjectTransaction, at revision: Int64, by reconciler: String?, _ user: String
   ) {
     let client =
-      user.isEmpty ? WriteOrigin.client(ofController: reconciler ?? "node") : Bytes(userAgent)
+      user.isEmpty ? WriteOrigin.clientName(ofController: reconciler ?? "node") : Bytes(userAgent)
     let origin = WriteOrigin(storeUser: "root", client: client, apiUser: Bytes(user))
     #expect(throws: Never.self) {
       try log.record(transaction, at: revision, time: now, origin: origin, existing: &existing)

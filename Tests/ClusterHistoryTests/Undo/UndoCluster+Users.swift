@@ -16,14 +16,14 @@ extension UndoCluster {
   /// Makes a random change, and returns the key of its object.
   mutating func change(as user: String, deletionsInTen: Int) -> ObjectKey {
     let volumes = view.objects(.persistentVolume).compactMap(\.objectKey)
-    if random.below(10) < deletionsInTen {
+    if random.randomBelow(10) < deletionsInTen {
       let key = pick([Self.namespace] + declared.compactMap(\.objectKey) + volumes.prefix(1))
       try? write(nil, at: key, as: user)
       return key
     }
     let (key, fields): (ObjectKey, JSONValue)
     let claims = view.objects(.persistentVolumeClaim).compactMap(\.objectKey)
-    switch random.below(13) {
+    switch random.randomBelow(13) {
     case _ where view[Self.namespace] == nil: (key, fields) = (Self.namespace, [:])
     case 0..<3 where !volumes.isEmpty:
       key = pick(volumes)
@@ -67,7 +67,7 @@ extension UndoCluster {
     return key
   }
 
-  mutating func pick<Value>(_ values: [Value]) -> Value { values[random.below(values.count)] }
+  mutating func pick<Value>(_ values: [Value]) -> Value { values[random.randomBelow(values.count)] }
 
   private mutating func workload(_ key: ObjectKey, _ fields: JSONValue) -> JSONValue {
     let labels: JSONValue = ["app": .string(key.name)]

@@ -12,7 +12,7 @@ import Schemas
 struct UndoCluster {
   final class Author { var name = "" }
 
-  var copy: ClusterCopy
+  var copy: InMemoryCluster
   var random: PRNG
   var hasTool = false
   /// The API user of the write that is in progress.
@@ -22,13 +22,13 @@ struct UndoCluster {
   private(set) var erased: Set<String> = []
   /// The volumes that a claim was ever bound to. No other one has data.
   private(set) var used: Set<String> = []
-  private var nodes = SimulatedNodeAgents(initial: ClusterView(), check: StartCheck { $0 != "bad" })
+  private var nodes = SimulatedNodeAgents(initial: ClusterView(), check: PodStartCheck { $0 != "bad" })
 
   static let namespace = ObjectKey(.namespace, name: "shop")
 
   init(seed: UInt64) {
     random = PRNG(seed: seed)
-    copy = ClusterCopy(
+    copy = InMemoryCluster(
       of: ClusterView(), at: 1, registry: ObjectRegistry(writer: "test"), scheduling: .init(),
       context: PlanContext(now: WallTime(milliseconds: 1_790_000_000_000), random: random.fork()),
       writesMax: 100_000)
@@ -90,7 +90,7 @@ struct UndoCluster {
 
   /// Runs a random selection of components.
   mutating func step() {
-    for _ in 0..<random.below(4) { runComponent(random.below(5)) }
+    for _ in 0..<random.randomBelow(4) { runComponent(random.randomBelow(5)) }
   }
 
   mutating func runUntilStable() {
@@ -147,7 +147,7 @@ struct UndoCluster {
       default: break
       }
     }
-    nodes.respond(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
+    nodes.simulateResponses(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
   }
 
   private mutating func runProvisioner() {

@@ -63,9 +63,9 @@ import Testing
       var random = PRNG(seed: seed)
       let (start, before) = (history.revision, data)
       for number in 0..<8 {
-        let user = ["alice", "bob"][random.below(2)]
+        let user = ["alice", "bob"][random.randomBelow(2)]
         let member = JSONObject.Member(
-          name: "\(user)\(random.below(3))", value: .string("\(seed).\(number)"))
+          name: "\(user)\(random.randomBelow(3))", value: .string("\(seed).\(number)"))
         set(.object(JSONObject([member])), as: user)
       }
       var expected = try #require(data?.object)
@@ -180,7 +180,7 @@ import Testing
   @Test func `a range with expired changes is reported as a problem`() throws {
     let start = history.revision
     set(["x": "2"])
-    try history.log.expire(through: history.now, bytesMax: 1 << 30)
+    try history.log.expireChanges(through: history.now, bytesMax: 1 << 30)
     let plan = try history.plan("since=\(start)")
     #expect(plan.steps == [] && plan.problems.contains { $0.contains("expired") })
   }

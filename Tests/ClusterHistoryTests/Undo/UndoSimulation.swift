@@ -29,7 +29,7 @@ final class UndoSimulation {
     self.options.timeout = .seconds(2)
     cluster = UndoCluster(seed: seed)
     log = try HistoryLog(
-      on: SimulatedDisk(random: PRNG(seed: seed)), key: SimulatedKey(name: 1), storeRevision: 1,
+      on: SimulatedDisk(random: PRNG(seed: seed)), key: SimulatedEncryptionKey(name: 1), storeRevision: 1,
       segmentBytes: 1 << 30
     ) { _ in }
     cluster.copy.onCommit = { [unowned self, author = cluster.author] in
@@ -56,7 +56,7 @@ final class UndoSimulation {
         queries.append("resource=\(key.kind.qualifiedPlural)&namespace=shop&name=\(key.name)")
         queries.append("revision=\(start + 1)")
       }
-      if cluster.random.below(3) == 0 { cluster.step() } else { cluster.runUntilStable() }
+      if cluster.random.randomBelow(3) == 0 { cluster.step() } else { cluster.runUntilStable() }
     }
     var withoutUndo = cluster
     withoutUndo.copy.onCommit = nil
@@ -89,7 +89,7 @@ final class UndoSimulation {
       switch run.handle(event, now: now) {
       case .write(let step, let agent):
         // The user has seen the first run's problems, so only a run without problems is repeated.
-        if mayBeInterrupted, approved.problems.isEmpty, cluster.random.below(15) == 0 {
+        if mayBeInterrupted, approved.problems.isEmpty, cluster.random.randomBelow(15) == 0 {
           return try undo(query, mayBeInterrupted: false)
         }
         event = send(step, as: agent)
@@ -121,7 +121,7 @@ final class UndoSimulation {
   }
 
   private func send(_ step: UndoStep, as agent: String) -> UndoRun.Event {
-    guard cluster.random.below(15) > 0 else { return .failed(status: 503, message: "unavailable") }
+    guard cluster.random.randomBelow(15) > 0 else { return .failed(status: 503, message: "unavailable") }
     let key = cluster.key(
       Kind.all.first { $0.qualifiedPlural == step.resource } ?? cluster.database, step.name)
     let expected = (step.body["preconditions"] ?? step.body["metadata"])?["resourceVersion"]?.string
@@ -166,7 +166,7 @@ final class UndoSimulation {
     _ transaction: ObjectTransaction, at revision: Int64, by reconciler: String?, _ user: String
   ) {
     let client =
-      user.isEmpty ? WriteOrigin.client(ofController: reconciler ?? "node") : Bytes(userAgent)
+      user.isEmpty ? WriteOrigin.clientName(ofController: reconciler ?? "node") : Bytes(userAgent)
     let origin = WriteOrigin(storeUser: "root", client: client, apiUser: Bytes(user))
     let count = log.index.entries.count
     do {

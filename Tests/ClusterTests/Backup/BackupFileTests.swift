@@ -16,9 +16,9 @@ import Testing
     -> BackupWriter
   {
     let writer = try BackupWriter(path: path, manifest: .sample, passphrase: passphrase, steps: nil)
-    try writer.begin("store/snapshot.db")
+    try writer.beginEntry("store/snapshot.db")
     try writer.write(snapshot)
-    try writer.begin("cluster/cluster.json")
+    try writer.beginEntry("cluster/cluster.json")
     try writer.write("settings")
     return writer
   }
@@ -27,7 +27,7 @@ import Testing
 
   func snapshot(in archive: BackupArchive) throws -> Bytes {
     var pieces: [Bytes] = []
-    try archive.read(prefix: "store/") {
+    try archive.readEntries(prefix: "store/") {
       if case .contents(let bytes) = $0 { pieces.append(bytes) }
     }
     return Bytes(joining: pieces)
@@ -144,8 +144,8 @@ import Testing
     let series = other.backupSeries(.scheduled)
     other.token = "keelson-2"
     let names = [other.backupSeries(.scheduled), series, series].enumerated().map {
-      $1.name(at: WallTime(milliseconds: Int64($0) * 1000), .archive)
+      $1.fileName(at: WallTime(milliseconds: Int64($0) * 1000), .archive)
     }
-    #expect(series.expired(among: names, newest: names[2], retention: 1) == [names[1]])
+    #expect(series.expiredBackups(among: names, newest: names[2], retention: 1) == [names[1]])
   }
 }

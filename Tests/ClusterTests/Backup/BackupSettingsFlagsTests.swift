@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test func `a directory that a reset would delete is rejected, even through a link`() throws {
-    try Files.makeLink(cluster.file("link"), to: cluster.directory.path)
+    try Files.makeSymbolicLink(cluster.file("link"), to: cluster.directory.path)
     for path in [cluster.directory.path, cluster.directory.logs, cluster.file("link/copies")] {
       expectError(containing: "must be outside") { try applying(["--directory", path]) }
     }

@@ -10,7 +10,7 @@ import Testing
   let cluster: TemporaryCluster
   let newKey = String(repeating: "ab", count: 32)
   let oldKey = String(repeating: "cd", count: 32)
-  var keyFile: String { cluster.directory.key("store-encryption") }
+  var keyFile: String { cluster.directory.privateKeyFile("store-encryption") }
 
   init() throws { cluster = try TemporaryCluster() }
 

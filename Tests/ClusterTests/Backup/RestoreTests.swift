@@ -95,25 +95,25 @@ import Testing
 
   @Test func `a new host gets the plan and the keys, and its earlier keys are moved aside`() throws
   {
-    try write("other cluster", to: directory.key("api-ca"))
-    try write("store key", to: directory.key("store-encryption"))
+    try write("other cluster", to: directory.privateKeyFile("api-ca"))
+    try write("store key", to: directory.privateKeyFile("store-encryption"))
     try install(backup())
     #expect(try ClusterPlan.read(directory) == .singleHost())
-    #expect(try Files.read(directory.key("api-ca")) == "from backup")
-    #expect(try permissions(of: directory.key("api-ca")) == 0o600)
-    #expect(try Files.read(directory.key("store-encryption")) == "store key")
+    #expect(try Files.read(directory.privateKeyFile("api-ca")) == "from backup")
+    #expect(try permissions(of: directory.privateKeyFile("api-ca")) == 0o600)
+    #expect(try Files.read(directory.privateKeyFile("store-encryption")) == "store key")
     let previous = try #require(try Files.list(directory.pki).first { $0.hasPrefix("before-") })
     #expect(try Files.read("\(directory.pki)/\(previous)/api-ca.key") == "other cluster")
   }
 
   @Test func `a host of the cluster keeps its newer plan, CAs and configuration files`() throws {
-    try write("rotated", to: directory.key("api-ca"))
+    try write("rotated", to: directory.privateKeyFile("api-ca"))
     try write("edited", to: directory.registriesFile)
     try install(backup(changes: ["registries.yaml": "old"]), existing: .singleHost(nodes: 3))
     #expect(try ClusterPlan.read(directory) == .singleHost(nodes: 3))
-    #expect(try Files.read(directory.key("api-ca")) == "rotated")
+    #expect(try Files.read(directory.privateKeyFile("api-ca")) == "rotated")
     #expect(try Files.read(directory.registriesFile) == "edited")
-    #expect(try Files.read(directory.key("peer-ca")) == "from backup")
+    #expect(try Files.read(directory.privateKeyFile("peer-ca")) == "from backup")
   }
 
   @Test func `a file that a flag names must be in the backup or on the host`() throws {
@@ -136,7 +136,7 @@ import Testing
   @Test func `a member's data is moved aside and not deleted when restored data replaces it`()
     throws
   {
-    let data = MemberData(path: directory.data(of: "s1"))
+    let data = MemberDataDirectory(path: directory.dataPath(of: "s1"))
     try write("", to: data.path + "/lost+found/file")
     try write("restored", to: data.stagingDirectory + "/wal/1")
     #expect(!data.exists)
@@ -149,8 +149,8 @@ import Testing
   }
 
   @Test func `an unfinished restore blocks a start, even if its journal is damaged`() throws {
-    try directory.requireNoRestore()
+    try directory.requireNoInterruptedRestore()
     try write("{", to: directory.restoreJournalFile)
-    expectError(containing: "restore") { try directory.requireNoRestore() }
+    expectError(containing: "restore") { try directory.requireNoInterruptedRestore() }
   }
 }

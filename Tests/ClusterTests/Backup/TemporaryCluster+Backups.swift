@@ -26,7 +26,7 @@ extension TemporaryCluster {
     ) { Digest(.sha256) }
     for (path, contents) in [("store/snapshot.db", snapshot)] + files.map({ ("cluster/" + $0, $1) })
     {
-      try encoder.begin(path)
+      try encoder.beginEntry(path)
       encoder.write(contents)
     }
     try encoder.finish()

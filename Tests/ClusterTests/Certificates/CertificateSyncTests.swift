@@ -29,12 +29,12 @@ import Testing
     return try sync.run()
   }
 
-  func leaf(_ name: String) throws -> Certificate { try #require(try files.leaf(name)) }
+  func leaf(_ name: String) throws -> Certificate { try #require(try files.readLeafCertificate(name)) }
 
   /// Returns the CAs and leaf certificates whose files `change` replaces.
   func replaced(by change: () throws -> Void) throws -> Set<String> {
     let names = leaves.map(\.name) + plan.domains.map(\.caName)
-    func contents() -> [Bytes?] { names.map { try? Files.read(directory.certificate($0)) } }
+    func contents() -> [Bytes?] { names.map { try? Files.read(directory.certificateFile($0)) } }
     let before = contents()
     try change()
     return Set(zip(names, zip(before, contents())).filter { $1.0 != $1.1 }.map(\.0))
@@ -47,14 +47,14 @@ import Testing
       "api-ca": ["api/kubernetes-admin", "api/n1"], "agent-ca": ["agents/n1"],
     ]
     for (ca, names) in domains {
-      let signer = try files.certificates(ca)[0]
+      let signer = try files.readCertificates(ca)[0]
       #expect(try domains.values.joined().filter { try leaf($0).isSigned(by: signer) } == names)
     }
   }
 
   @Test func `private keys and the kubeconfig are readable only by their owner`() throws {
     let names = leaves.map(\.name) + plan.domains.map(\.caName) + ["service-accounts"]
-    for path in names.map(directory.key) + [directory.kubeconfig] {
+    for path in names.map(directory.privateKeyFile) + [directory.kubeconfig] {
       #expect(try permissions(of: path) == 0o600, "\(path)")
     }
   }
@@ -88,11 +88,11 @@ import Testing
   @Test func `a renewal replaces every certificate and updates the kubeconfig, but keeps the CAs`()
     throws
   {
-    let accounts = try Files.read(directory.key("service-accounts"))
+    let accounts = try Files.read(directory.privateKeyFile("service-accounts"))
     #expect(try replaced { try sync { $0.renewsAll = true } } == Set(leaves.map(\.name)))
-    #expect(try Files.read(directory.key("service-accounts")) == accounts)
+    #expect(try Files.read(directory.privateKeyFile("service-accounts")) == accounts)
     let user = try Kubeconfig(decoding: Files.read(directory.kubeconfig)).value["users"]?[0]
-    let key = try Base64.encode(Files.read(directory.key("api/kubernetes-admin")))
+    let key = try Base64.encode(Files.read(directory.privateKeyFile("api/kubernetes-admin")))
     #expect(user?["user"]?["client-key-data"]?.string == key)
   }
 
@@ -104,11 +104,11 @@ import Testing
   }
 
   @Test func `a missing, damaged or mismatched leaf file is issued again`() throws {
-    try Files.remove(directory.key("clients/root"))
-    try write("damaged", to: directory.certificate("api/n1"))
+    try Files.remove(directory.privateKeyFile("clients/root"))
+    try write("damaged", to: directory.certificateFile("api/n1"))
     try files.write(PrivateKey.generate(), as: "agents/n1")
     #expect(try replaced { try sync() } == ["clients/root", "api/n1", "agents/n1"])
-    for spec in leaves { #expect(try files.leaf(spec.name) != nil) }
+    for spec in leaves { #expect(try files.readLeafCertificate(spec.name) != nil) }
   }
 
   @Test(arguments: [
@@ -133,7 +133,7 @@ import Testing
   }
 
   @Test func `only keelson up replaces a CA whose files are both missing`() throws {
-    try [directory.certificate("peer-ca"), directory.key("peer-ca")].forEach(Files.remove)
+    try [directory.certificateFile("peer-ca"), directory.privateKeyFile("peer-ca")].forEach(Files.remove)
     expectError(containing: "are missing") { try sync() }
     let names = try replaced { try sync { $0.createsMissingCAs = true } }
     #expect(names == ["peer-ca", "members/s1-peer"])
@@ -142,9 +142,9 @@ import Testing
   @Test func `a rotation trusts the new CA, then signs with it, then drops the old one`() throws {
     func rotate() throws -> [Certificate] {
       try sync { $0.rotated = [.api] }
-      return try files.certificates("api-ca")
+      return try files.readCertificates("api-ca")
     }
-    let old = try files.certificates("api-ca")[0]
+    let old = try files.readCertificates("api-ca")[0]
     let first = try rotate()
     try #require(first.count == 2)
     #expect(try first[0].fingerprint == old.fingerprint && leaf("api/n1").isSigned(by: old))
@@ -155,11 +155,11 @@ import Testing
 
   @Test func `a rotation that was interrupted after it moved the key is completed`() throws {
     try sync { $0.rotated = [.api] }
-    let trusted = try files.certificates("api-ca")
-    try Files.rename(directory.key("api-ca-next"), to: directory.key("api-ca"))
+    let trusted = try files.readCertificates("api-ca")
+    try Files.rename(directory.privateKeyFile("api-ca-next"), to: directory.privateKeyFile("api-ca"))
     try sync()
     #expect(
-      try files.certificates("api-ca").map(\.fingerprint) == trusted.reversed().map(\.fingerprint))
+      try files.readCertificates("api-ca").map(\.fingerprint) == trusted.reversed().map(\.fingerprint))
     #expect(try leaf("api/n1").isSigned(by: trusted[1]))
   }
 
@@ -167,8 +167,8 @@ import Testing
   func `an interrupted replacement leaves a certificate with its key`(hasMovedKey: Bool) throws {
     let (name, pending) = ("clients/root", "clients/root" + TLSCredentials.pendingSuffix)
     let (old, new) = (try leaf(name), try leaf("api/n1"))
-    try Files.rename(directory.certificate("api/n1"), to: directory.certificate(pending))
-    try Files.rename(directory.key("api/n1"), to: directory.key(hasMovedKey ? name : pending))
+    try Files.rename(directory.certificateFile("api/n1"), to: directory.certificateFile(pending))
+    try Files.rename(directory.privateKeyFile("api/n1"), to: directory.privateKeyFile(hasMovedKey ? name : pending))
     try files.finishReplacement(of: name)
     #expect(try leaf(name).fingerprint == (hasMovedKey ? new : old).fingerprint)
   }
@@ -180,11 +180,11 @@ import Testing
     #expect(
       try replaced { try sync { $0.replacesInvalid = true } } == ["peer-ca", "members/s1-peer"])
     try sync()
-    #expect(try files.certificates("peer-ca").map { $0.notBefore < Machine.wallTime() } == [true])
+    #expect(try files.readCertificates("peer-ca").map { $0.notBefore < Machine.wallTime() } == [true])
   }
 
   @Test func `a lost public key of the service accounts is derived from the private key`() throws {
-    let path = directory.publicKey("service-accounts")
+    let path = directory.publicKeyFile("service-accounts")
     let original = try Files.read(path)
     try Files.remove(path)
     try sync()

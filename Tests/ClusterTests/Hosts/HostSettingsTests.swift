@@ -22,9 +22,9 @@ import Testing
     ]
     for (key, value) in values {
       var plan = ClusterPlan.singleHost()
-      plan.setValues([key: value])
+      plan.setSettingValues([key: value])
       #expect(try settings.values(in: ClusterPlan(decoding: plan.encoded)) == [key: value])
-      plan.setValues([key: ""])
+      plan.setSettingValues([key: ""])
       #expect(plan == .singleHost(), "\(key)")
     }
   }
@@ -33,7 +33,7 @@ import Testing
     var plan = ClusterPlan.singleHost()
     plan.nodeSettings.agentFlags = ["--log=a", "--log-level=info", "--log=b"]
     plan.apiServerFlags = ["--log=a"]
-    plan.setValues(["agent-flag.log": "--log=c"])
+    plan.setSettingValues(["agent-flag.log": "--log=c"])
     #expect(plan.nodeSettings.agentFlags == ["--log-level=info", "--log=c"])
     #expect(plan.apiServerFlags == ["--log=a"])
   }
@@ -54,7 +54,7 @@ import Testing
     try settings.writeFiles(
       ["registries.yaml", "scheduler.yaml", "cluster.json", "../other"],
       contents: ["registries.yaml": "new", "../other": "new"])
-    #expect(try settings.files() == ["registries.yaml": "new"])
+    #expect(try settings.fileContents() == ["registries.yaml": "new"])
     #expect(Files.exists(cluster.directory.clusterFile) && !Files.exists(cluster.file("other")))
   }
 
@@ -69,6 +69,6 @@ import Testing
     var plan = ClusterPlan.of(.sample(2, .node), servers: [])
     try settings.adopt(shared.limited(to: .node), in: &plan)
     #expect(plan.nodeSettings.agentFlags == ["--max-pods=9"])
-    #expect(try settings.files() == ["registries.yaml": "registries.yaml"])
+    #expect(try settings.fileContents() == ["registries.yaml": "registries.yaml"])
   }
 }

@@ -15,7 +15,7 @@ import Testing
   init() throws { cluster = try TemporaryCluster() }
 
   func table(_ plan: ClusterPlan) throws -> ProcessTable {
-    try ClusterCommands(plan, directory: directory, program: "/bin/keelson").table
+    try ClusterCommandLines(plan, directory: directory, program: "/bin/keelson").table
   }
 
   /// Parses a command line with the flags that its component declares.
@@ -49,8 +49,8 @@ import Testing
       let names =
         LeafCertificateSpec.all(of: plan, in: directory).map(\.name) + plan.domains.map(\.caName)
       let issued =
-        names.flatMap { [directory.certificate($0), directory.key($0)] }
-        + [directory.key("service-accounts"), directory.publicKey("service-accounts")]
+        names.flatMap { [directory.certificateFile($0), directory.privateKeyFile($0)] }
+        + [directory.privateKeyFile("service-accounts"), directory.publicKeyFile("service-accounts")]
       let used = try table(plan).rows.flatMap(\.arguments).filter { $0.hasPrefix(directory.pki) }
       #expect(!used.isEmpty && Set(used).subtracting(issued) == [], "seed \(seed)")
     }
@@ -79,9 +79,9 @@ import Testing
   @Test func `each port of a member requires a certificate of its own trust domain`() throws {
     let member = try flags(of: "s1", in: .singleHost())
     #expect(member.boolean("client-cert-auth") && member.boolean("peer-client-cert-auth"))
-    #expect(member.text("trusted-ca-file") == directory.certificate("client-ca"))
-    #expect(member.text("peer-trusted-ca-file") == directory.certificate("peer-ca"))
-    #expect(member.text("node-trusted-ca-file") == directory.certificate("node-ca"))
+    #expect(member.text("trusted-ca-file") == directory.certificateFile("client-ca"))
+    #expect(member.text("peer-trusted-ca-file") == directory.certificateFile("peer-ca"))
+    #expect(member.text("node-trusted-ca-file") == directory.certificateFile("node-ca"))
   }
 
   @Test(arguments: [false, true])
@@ -94,13 +94,13 @@ import Testing
     let manager = try flags(of: "controller-manager-1", in: plan)
     #expect(manager.isGiven("cluster-signing-key-file") == !hasSingleCA)
     let port = hasSingleCA ? 12379 : 12381
-    #expect(try flags(of: "n1", in: plan).repeated("endpoints") == ["https://127.0.0.1:\(port)"])
+    #expect(try flags(of: "n1", in: plan).repeatedValues("endpoints") == ["https://127.0.0.1:\(port)"])
   }
 
   @Test func `members get the saved quota, and the encryption key once it exists`() throws {
     var plan = ClusterPlan.singleHost()
     #expect(try !flags(of: "s1", in: plan).isGiven("encryption-key-file"))
-    try write("none\n", to: directory.key("store-encryption"))
+    try write("none\n", to: directory.privateKeyFile("store-encryption"))
     plan.storeQuotaBytes = 8 << 30
     let member = try flags(of: "s1", in: plan)
     #expect(member.text("encryption-key-file") == directory.pki + "/store-encryption.key")
@@ -146,8 +146,8 @@ import Testing
     var plan = ClusterPlan.singleHost()
     (plan.hasStaticPods, plan.apiServerFlags) = (true, ["--oidc-client-id=$(A)"])
     try Files.replace(directory.clusterFile, with: plan.encoded)
-    try ClusterFiles(directory: directory).write(program: "/bin/keelson")
-    let manifests = directory.node("n1") + "/manifests"
+    try DerivedClusterFiles(directory: directory).writeAll(program: "/bin/keelson")
+    let manifests = directory.nodePath("n1") + "/manifests"
     #expect(
       try Files.list(manifests).sorted()
         == ["apiserver-1.yaml", "controller-manager-1.yaml", "scheduler-1.yaml"])

@@ -83,12 +83,12 @@ import Testing
     argument: String, isMultiHost: Bool
   ) throws {
     let cluster = try TemporaryCluster()
-    let planning = ClusterPlanning(
+    let planning = ClusterPlanner(
       directory: cluster.directory, options: try ClusterOptions(arguments: [argument]),
       steps: StepPrinter())
     let reason = isMultiHost ? " is a cluster-wide option" : " cannot be changed"
     expectError(containing: argument.prefix { $0 != "=" } + reason) {
-      try planning.plan(from: isMultiHost ? .of(.sample(1), servers: []) : .singleHost())
+      try planning.preparePlan(from: isMultiHost ? .of(.sample(1), servers: []) : .singleHost())
     }
     #expect(!Files.exists(cluster.directory.clusterFile))
   }

@@ -87,12 +87,12 @@ import Testing
   @Test func `running only the store keeps the nodes and API servers for the next start`() throws {
     let full = ClusterPlan.singleHost(members: 3, nodes: 2, apiServers: 2)
     var reduced = full
-    reduced.reduceToStore()
-    reduced.reduceToStore()
+    reduced.reduceToStoreOnly()
+    reduced.reduceToStoreOnly()
     var plan = try ClusterPlan(decoding: reduced.encoded)
     #expect(Set(plan.listeners.map(\.process)) == ["s1", "s2", "s3"] && plan.nodes.isEmpty)
     #expect(plan.isStoreOnly && !plan.isStandaloneStore)
-    plan.activateAll()
+    plan.activateAllProcesses()
     #expect(plan.nodes == ["n1", "n2"] && plan.apiServers == full.apiServers)
   }
 

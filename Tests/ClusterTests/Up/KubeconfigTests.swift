@@ -91,7 +91,7 @@ import Testing
   @Test(arguments: ["a: [", "- a\n", "text\n", "kind: Pod\n", "users: {}\n", "a: 1\n---\nb: 2\n"])
   func `an invalid file is left unchanged`(contents: String) throws {
     try write(contents, to: path)
-    expectError(containing: "cannot merge into \(path)") { try KubeconfigFile(path: path).check() }
+    expectError(containing: "cannot merge into \(path)") { try KubeconfigFile(path: path).requireReadable() }
     expectError(containing: "cannot merge into \(path)") { try merge(text()) }
     #expect(try Files.read(path).text == contents)
   }
@@ -104,7 +104,7 @@ import Testing
     let target = cluster.file(".kube/target")
     try write(text("work", port: 1, ca: "w"), to: target)
     for (link, next) in zip(names, names.dropFirst()) {
-      try Files.makeLink(cluster.file(".kube/\(link)"), to: next)
+      try Files.makeSymbolicLink(cluster.file(".kube/\(link)"), to: next)
     }
     try merge(text())
     let config = try Kubeconfig(decoding: Files.read(target)).value

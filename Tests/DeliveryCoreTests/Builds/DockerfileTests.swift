@@ -9,8 +9,8 @@ func planLastStage(of text: String) throws -> StagePlan {
   var plans: [StagePlan] = []
   for index in 0...file.lastStage {
     var plan = try StagePlan(stage: index, of: file, arguments: ["GIVEN": "80"])
-    try plan.complete(
-      on: [:], parent: file.stage(named: plan.base).flatMap { $0 < index ? plans[$0] : nil })
+    try plan.planSteps(
+      on: [:], parent: file.stageIndex(named: plan.base).flatMap { $0 < index ? plans[$0] : nil })
     plans.append(plan)
   }
   return plans[file.lastStage]
@@ -54,8 +54,8 @@ func planLastStage(of text: String) throws -> StagePlan {
     var (random, accepted) = (PRNG(seed: 1), 0)
     for _ in 0..<5000 {
       let text =
-        verbs[random.below(verbs.count)] + " "
-        + (0..<random.below(7)).map { _ in pieces[random.below(pieces.count)] }.joined()
+        verbs[random.randomBelow(verbs.count)] + " "
+        + (0..<random.randomBelow(7)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
       guard let plan = try? planLastStage(of: "FROM a\n" + text) else { continue }
       accepted += 1
       #expect(!plan.steps.flatMap(\.settings).joined().utf8.contains(0x0A), "\(text)")

@@ -19,7 +19,7 @@ struct PipelineFixture {
   init(_ changes: JSONValue = [:]) {
     workloads = changes.at("deploy", "kind") == "Rollout" ? .rollouts.optional : .deployments
     for collection in collections { cache.apply(.listed([]), to: collection) }
-    let toolbox = Toolbox(image: "tools", nodes: ["n1"], mirror: nil, program: "keelson")
+    let toolbox = BuildToolsImage(image: "tools", nodes: ["n1"], mirror: nil, program: "keelson")
     cache.apply(.changed(toolbox.configMap), to: .toolboxes)
     let spec: JSONValue = [
       "source": ["url": "git://forge/web", "pollSeconds": 1], "deploy": ["name": "web"],
@@ -81,7 +81,7 @@ struct PipelineFixture {
       var controller = PipelineController()
       var plans: [String: [APIWrite]] = [:]
       for object in collections.flatMap({ cache.view.objects($0.storeKind) }) {
-        for key in controller.keys(old: nil, new: object, in: cache) {
+        for key in controller.keysToReconcile(old: nil, new: object, in: cache) {
           plans.merge(controller.reconcile(key, in: cache, now: WallTime(milliseconds: 0)).plans) {
             $1
           }
@@ -105,7 +105,7 @@ struct PipelineFixture {
       switch write.method {
       case "PUT": cache.apply(.changed(write.body), to: collection)
       case "DELETE":
-        cache.apply(.removed(collection.address(of: name, in: "shop").object()), to: collection)
+        cache.apply(.removed(collection.address(of: name, in: "shop").makeObject()), to: collection)
       default: merge(write.body, into: name, of: collection)
       }
     }
@@ -113,7 +113,7 @@ struct PipelineFixture {
 
   private mutating func merge(_ fields: JSONValue, into name: String, of kind: FollowedCollection) {
     let old =
-      cache.object(of: kind, named: name, in: "shop") ?? kind.address(of: name, in: "shop").object()
+      cache.object(of: kind, named: name, in: "shop") ?? kind.address(of: name, in: "shop").makeObject()
     let increment: Int64 = fields.at("spec").isNull ? 0 : 1
     let generation = JSONValue.integer((old.at("metadata", "generation").int64 ?? 0) + increment)
     let stamp: JSONValue = ["metadata": ["uid": .string(name), "generation": generation]]

@@ -54,7 +54,7 @@ import Testing
   {
     let fields = "Authorization: Basic cG9kOnQ=\r\nConnection: keep-alive\r\n"
     let request = try request("GET /v2/", fields: fields)
-    #expect(try request.review()["spec"]?["token"] == "t")
+    #expect(try request.makeTokenReview()["spec"]?["token"] == "t")
     #expect(
       request.forwardedHead(password: "p").text.split(separator: "\r\n") == [
         "GET /v2/ HTTP/1.1", "host: gateway", "authorization: Basic a2VlbHNvbjpw",

@@ -21,8 +21,8 @@ func digest(_ number: Int) -> ContentDigest {
   private func time(_ seconds: Int) -> WallTime { WallTime(milliseconds: Int64(seconds) * 1000) }
 
   private func garbage(untagged: Duration? = .seconds(50), inUse: [Int] = []) -> [Int] {
-    let found = inventory.garbage(
-      under: Retention(pushWindow: .seconds(10), untagged: untagged), inUse: Set(inUse.map(digest)),
+    let found = inventory.unusedDigests(
+      under: RetentionPolicy(pushWindow: .seconds(10), untagged: untagged), inUse: Set(inUse.map(digest)),
       at: time(100))
     return (0..<40).filter { found.contains(digest($0)) }
   }
@@ -57,8 +57,8 @@ func digest(_ number: Int) -> ContentDigest {
   @Test mutating func `never collects a blob that a retained manifest references`() {
     for seed in UInt64(0)..<200 {
       var random = PRNG(seed: seed)
-      for number in 0..<40 { inventory.blobs[digest(number)] = time(random.below(101)) }
-      let parts = (0..<15).map { _ in [random.below(40), random.below(40)] }
+      for number in 0..<40 { inventory.blobs[digest(number)] = time(random.randomBelow(101)) }
+      let parts = (0..<15).map { _ in [random.randomBelow(40), random.randomBelow(40)] }
       for number in parts.indices {
         inventory.manifests[digest(number)] = parts[number].map(digest)
       }

@@ -4,8 +4,8 @@ import ImageStoreCore
 import Testing
 
 @Suite struct `The docker-registry request log` {
-  private var log = RequestLog()
-  private var effects: [RequestLog.Effect] = []
+  private var log = RegistryLogParser()
+  private var effects: [RegistryLogParser.Effect] = []
 
   /// Returns a log line. Without a status, it reports the start of a request.
   private func line(_ method: String, _ target: String, status: Int? = nil) -> [UInt8] {
@@ -51,7 +51,7 @@ import Testing
     let validLine = line("HEAD", "/v2/app/blobs/\(digest(2))")
     for _ in 0..<1000 {
       var damaged = validLine
-      damaged[random.below(validLine.count - 1)] = UInt8(truncatingIfNeeded: random.next())
+      damaged[random.randomBelow(validLine.count - 1)] = UInt8(truncatingIfNeeded: random.next())
       receive(damaged)
       effects = []
       receive(validLine)

@@ -11,7 +11,7 @@ import Testing
 
   init() throws {
     let steps = "[{setWeight: 5}, {pause: {duration: 10}}, {setWeight: 25}, {pause: {}}]"
-    let strategy = try Strategy("canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
+    let strategy = try RolloutStrategy("canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
     let sets = ["a", "b", "c"].map { RolloutTarget.ReplicaSet(name: "web-" + $0, hash: $0) }
     workload = RolloutTarget(strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
     supplyPods()
@@ -33,7 +33,7 @@ import Testing
     advance()
   }
 
-  private mutating func measure(_ outcome: DeliveryCore.Measurement) {
+  private mutating func measure(_ outcome: DeliveryCore.GateMeasurement) {
     for (name, _) in progress.attempt?.pendingRuns ?? [] {
       progress.attempt?.record([name: outcome], at: now)
     }
@@ -62,7 +62,7 @@ import Testing
     #expect(weights == ["a": 0, "b": 100] && progress.percents == ["a": 100, "b": 100])
     advance(seconds: 30)
     supplyPods()
-    #expect(progress.stable == "b" && progress.isSteady(in: workload))
+    #expect(progress.stable == "b" && progress.hasOnlyStablePods(in: workload))
   }
 
   @Test mutating func `rolls back a failed canary even while paused, and retries it on request`() {
@@ -104,11 +104,11 @@ import Testing
   ) {
     var random = PRNG(seed: seed)
     for _ in 0..<200 {
-      switch random.below(6) {
-      case 0: workload.target = ["a", "b", "c", nil][random.below(4)]
-      case 1: grant([.promote, .promote, .promoteFully, .abort, .undo][random.below(5)])
-      case 2: measure(random.below(4) == 0 ? .bad("1") : .good("0"))
-      case 3: advance(seconds: random.below(20))
+      switch random.randomBelow(6) {
+      case 0: workload.target = ["a", "b", "c", nil][random.randomBelow(4)]
+      case 1: grant([.promote, .promote, .promoteFully, .abort, .undo][random.randomBelow(5)])
+      case 2: measure(random.randomBelow(4) == 0 ? .bad("1") : .good("0"))
+      case 3: advance(seconds: random.randomBelow(20))
       default: supplyPods()
       }
       #expect(weights.values.reduce(0, +) == 100)

@@ -10,7 +10,7 @@ let errorGate =
 
 @Suite struct `A rollout strategy` {
   @Test func `parses steps in the Argo Rollouts format, and ends at weight 100`() throws {
-    let strategy = try Strategy(
+    let strategy = try RolloutStrategy(
       """
       canary:
         maxSurge: 25%
@@ -24,8 +24,8 @@ let errorGate =
       strategy.steps == [
         .weight(20), .pause(.seconds(10)), .pause(.seconds(5400)), .pause(nil), .weight(100),
       ])
-    #expect(strategy.steps.indices.map(strategy.percent) == [20, 20, 20, 20, 100])
-    #expect(try Strategy("blueGreen").percent(at: 0) == 100)
+    #expect(strategy.steps.indices.map(strategy.replicaPercent) == [20, 20, 20, 20, 100])
+    #expect(try RolloutStrategy("blueGreen").replicaPercent(at: 0) == 100)
   }
 
   @Test(arguments: [
@@ -39,7 +39,7 @@ let errorGate =
     ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
   ])
   func `reports the path of an invalid field`(text: String, path: String) {
-    #expect(#expect(throws: JSONFieldError.self) { try Strategy(text) }?.path == "strategy" + path)
+    #expect(#expect(throws: JSONFieldError.self) { try RolloutStrategy(text) }?.path == "strategy" + path)
   }
 
   @Test func `is either rejected or complete after random byte changes`() {
@@ -47,8 +47,8 @@ let errorGate =
     let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {
       var bytes = valid
-      bytes[random.below(bytes.count)] = UInt8(random.below(128))
-      guard let strategy = try? Strategy(String(decoding: bytes, as: UTF8.self)) else { continue }
+      bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(128))
+      guard let strategy = try? RolloutStrategy(String(decoding: bytes, as: UTF8.self)) else { continue }
       #expect(strategy.steps.last == .weight(100))
     }
   }

@@ -9,7 +9,7 @@ import Testing
   }
 
   /// Returns the cluster's objects after `up`: the claims are seeded, and a pod runs.
-  private func inventory(after translation: Translation?) -> ProjectInventory {
+  private func inventory(after translation: ProjectTranslation?) -> ProjectInventory {
     let seeded: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
     var objects = (translation?.objects ?? []).map { JSONMergePatch.apply(seeded, to: $0) }
     let pod: JSONValue = [
@@ -19,20 +19,20 @@ import Testing
     if translation != nil { objects.append(pod) }
     var inventory = ProjectInventory(project: "shop")
     for collection in inventory.collections {
-      inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+      inventory.addObjects(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
     }
     return inventory
   }
 
-  private func up(_ directory: ProjectFixture, after old: Translation? = nil) throws -> Translation
+  private func up(_ directory: ProjectFixture, after old: ProjectTranslation? = nil) throws -> ProjectTranslation
   {
     var volumes = ImageVolumes(
-      Translation(try directory.project()), in: inventory(after: old), recreates: false)
-    try volumes.mount(["nginx": ImageReport(volumes: ["/data"])])
+      ProjectTranslation(try directory.project()), in: inventory(after: old), recreates: false)
+    try volumes.addMounts(["nginx": InspectedImageSettings(volumes: ["/data"])])
     return volumes.translation
   }
 
-  private func container(_ translation: Translation) -> JSONValue {
+  private func container(_ translation: ProjectTranslation) -> JSONValue {
     translation.objects.last?.at("spec", "template", "spec", "containers")[0] ?? [:]
   }
 
@@ -58,16 +58,16 @@ import Testing
     #expect(container(one).at("volumeMounts")[0]?["subPath"] == "0")
     #expect(three.claims == one.claims)
     let service = three.project.services[0]
-    let pod = three.seedPod(of: service, for: inventory(after: one).unseededMounts(of: service))
+    let pod = three.volumeInitializationPod(of: service, for: inventory(after: one).uninitializedMounts(of: service))
     let arguments = pod.at("spec", "containers")[0]?.at("command").elements.dropFirst(4)
     #expect(arguments?.compactMap(\.string) == ["/data", "/.seed/0/1", "/data", "/.seed/0/2"])
-    #expect(inventory(after: three).unseededMounts(of: service).isEmpty)
+    #expect(inventory(after: three).uninitializedMounts(of: service).isEmpty)
   }
 
   @Test func `a StatefulSet is replaced if it changes but not if it scales`() throws {
     let old = try up(server(replicas: 2))
     func stale(_ directory: ProjectFixture) throws -> [String] {
-      inventory(after: old).stale(for: try up(directory, after: old), recreating: false).map(\.kind)
+      inventory(after: old).staleObjects(for: try up(directory, after: old), recreating: false).map(\.kind)
     }
     #expect(try stale(server(replicas: 3)) == [])
     #expect(try stale(server(replicas: 2, "command: serve")) == ["StatefulSet"])
@@ -82,7 +82,7 @@ import Testing
 
   @Test func `a claim of an older release keeps its layout and is not shared`() throws {
     let directory = server(replicas: 1, "volumes: [/data]")
-    let old = Translation(try directory.project())
+    let old = ProjectTranslation(try directory.project())
     #expect(container(try up(directory, after: old)) == container(old))
     let rejection = #expect(throws: ComposeFinding.self) {
       try up(server(replicas: 2, "volumes: [/data]"), after: old)
@@ -92,7 +92,7 @@ import Testing
 
   @Test(arguments: ["", "volumes: [/data]"])
   func `replicas of an older release keep running`(key: String) throws {
-    let old = Translation(try server(replicas: 2, key).project())
+    let old = ProjectTranslation(try server(replicas: 2, key).project())
     #expect(try up(server(replicas: 2, key), after: old).objects == old.objects)
     #expect(throws: ComposeFinding.self) {
       try up(server(replicas: 2, "command: serve"), after: old)

@@ -147,7 +147,7 @@ import Testing
       if damaged.findings.contains(where: \.isError) { continue }
       let project = try damaged.project()
       let again = try ProjectFixture(project.file.yaml).project()
-      #expect(Translation(again).objects == Translation(project).objects, "\(String(text))")
+      #expect(ProjectTranslation(again).objects == ProjectTranslation(project).objects, "\(String(text))")
       accepted += 1
     }
     #expect(accepted > 50)

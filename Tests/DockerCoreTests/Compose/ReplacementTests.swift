@@ -7,19 +7,19 @@ import Testing
 private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
   var inventory = ProjectInventory(project: "shop")
   for collection in inventory.collections {
-    inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+    inventory.addObjects(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
   }
   return inventory
 }
 
-private func project(restart: String) throws -> (Translation, workload: JSONValue) {
-  var translation = Translation(
+private func project(restart: String) throws -> (ProjectTranslation, workload: JSONValue) {
+  var translation = ProjectTranslation(
     try ProjectFixture(web: "restart: \(restart)", "scale: 2").project())
   translation.node = HostNode([
     "metadata": ["name": "n1"], "status": ["nodeInfo": ["kubeletVersion": "v1.36.2-0.1.13"]],
   ])
   let service = translation.project.services[0]
-  return (translation, translation.controllableWorkload(of: service, filesName: "files-1"))
+  return (translation, translation.workloadWithControlSettings(of: service, filesName: "files-1"))
 }
 
 @Suite struct `An interrupted replacement of a workload` {
@@ -35,8 +35,8 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     let after = inventory([try placeholder(of: workload)])
     let found = try #require(after.workloads.first)
     #expect(found.isStopped && found.replicas == 2)
-    #expect(found.filesName(keptFor: translation.project.services[0], in: translation) == "files-1")
-    #expect(after.stale(for: translation, recreating: false) == [found.address])
+    #expect(found.retainedFilesName(keptFor: translation.project.services[0], in: translation) == "files-1")
+    #expect(after.staleObjects(for: translation, recreating: false) == [found.address])
     #expect(found.startWrite.method == "POST")
     #expect(found.startWrite.body == workload)
   }
@@ -58,7 +58,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     let key = "compose.keelson.dev/saved-workload"
     let copy = try JSONValue(parsing: Bytes(#require(pod.annotation(key)))).merging(change)
     let after = inventory([pod.merging(["metadata": ["annotations": [key: .string(copy.text())]]])])
-    #expect(!after.has(copy) && after.workloads.isEmpty)
+    #expect(!after.containsObject(copy) && after.workloads.isEmpty)
   }
 }
 

@@ -6,7 +6,7 @@ import Testing
 @Suite struct `Objects of a compose project` {
   private func workload(_ directory: ProjectFixture) throws -> JSONValue {
     let project = try directory.project()
-    return Translation(project).workload(of: project.services[0])
+    return ProjectTranslation(project).workload(of: project.services[0])
   }
 
   private func container(_ directory: ProjectFixture) throws -> JSONValue {
@@ -16,7 +16,7 @@ import Testing
   private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
     var inventory = ProjectInventory(project: "shop")
     for collection in inventory.collections {
-      inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+      inventory.addObjects(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
     }
     return inventory
   }
@@ -41,14 +41,14 @@ import Testing
   }
 
   @Test func `a service that becomes a Job loses its Deployment and its old alias`() throws {
-    let old = Translation(
+    let old = ProjectTranslation(
       try ProjectFixture(web: "restart: always", "container_name: front").project())
-    let new = Translation(try ProjectFixture(web: "restart: no").project())
+    let new = ProjectTranslation(try ProjectFixture(web: "restart: no").project())
     let pod: JSONValue = [
       "kind": "Pod", "metadata": ["name": "a", "labels": [ComposeMetadata.service: "web"]],
     ]
-    #expect(inventory(old.objects + [pod]).stale(for: old, recreating: false) == [])
-    let stale = inventory(old.objects + [pod]).stale(for: new, recreating: false)
+    #expect(inventory(old.objects + [pod]).staleObjects(for: old, recreating: false) == [])
+    let stale = inventory(old.objects + [pod]).staleObjects(for: new, recreating: false)
     #expect(stale.map(\.description) == ["Deployment shop/web", "Service shop/front"])
   }
 
@@ -56,21 +56,21 @@ import Testing
   func `a Deployment is replaced if it should have pods and has none`(scale: Int, stale: [String])
     throws
   {
-    let same = Translation(try ProjectFixture(web: "restart: always", "scale: \(scale)").project())
-    #expect(inventory(same.objects).stale(for: same, recreating: false).map(\.kind) == stale)
+    let same = ProjectTranslation(try ProjectFixture(web: "restart: always", "scale: \(scale)").project())
+    #expect(inventory(same.objects).staleObjects(for: same, recreating: false).map(\.kind) == stale)
   }
 
   @Test func `a service of another profile is not an orphan`() throws {
     let old = try ProjectFixture("services: {a: {image: a}, b: {image: a}}").project()
     let new = try ProjectFixture("services: {a: {image: a, profiles: [debug]}}").project()
     #expect(
-      Set(inventory(Translation(old).objects).orphans(of: new).map(\.name)) == ["b", "shop-b-1"])
+      Set(inventory(ProjectTranslation(old).objects).orphans(of: new).map(\.name)) == ["b", "shop-b-1"])
   }
 
   @Test func `a pod of the old version does not meet a goal`() throws {
     let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
-    let goal = try Goal(.healthy, of: new.project().services[0], workload: workload(new))
-    func progress(_ directory: ProjectFixture) throws -> Goal.Progress {
+    let goal = try ServiceWaitTarget(.healthy, of: new.project().services[0], workload: workload(new))
+    func progress(_ directory: ProjectFixture) throws -> ServiceWaitTarget.Progress {
       let status: JSONValue = ["containerStatuses": [["ready": true, "state": ["running": [:]]]]]
       let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
       return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
@@ -81,7 +81,7 @@ import Testing
 
   @Test func `a replica that has exited is not reported as healthy`() throws {
     let directory = ProjectFixture(web: "deploy: {replicas: 2}")
-    let goal = try Goal(
+    let goal = try ServiceWaitTarget(
       .healthy, of: directory.project().services[0], workload: workload(directory))
     let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
     func container(_ phase: JSONValue, _ status: JSONValue) -> Container {

@@ -18,7 +18,7 @@ struct FakeSwarm {
         "status": ["addresses": [["type": "InternalIP", "address": .string("192.0.2.\(number)")]]],
       ]
     }
-    return SwarmNode.all(objects)
+    return SwarmNode.makeNodes(objects)
   }
 
   /// Creates the service `web` with these flags, or updates it if it exists.

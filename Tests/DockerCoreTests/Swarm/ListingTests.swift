@@ -3,7 +3,7 @@ import JSON
 import Testing
 
 @Suite struct ListingTests {
-  let listing = Listing(["ID": "ID", "Name": "NAME"], rows: [["ID": "1", "Name": "frontend"]])
+  let listing = DockerTable(["ID": "ID", "Name": "NAME"], rows: [["ID": "1", "Name": "frontend"]])
 
   @Test(arguments: [
     ("table", ["ID        NAME", "1         frontend"]),
@@ -23,7 +23,7 @@ import Testing
   ])
   func `a template can access the nested fields of an object`(format: String, line: String) throws {
     let object: JSONValue = ["Labels": ["b.c": "2", "a": "1"], "Ports": [["Port": 80]]]
-    #expect(try Listing.lines(of: [object], format: format) == [line])
+    #expect(try DockerTable.lines(of: [object], format: format) == [line])
   }
 
   @Test func `filters with the same key are ORed, and those with different keys are ANDed`() throws
@@ -38,9 +38,9 @@ import Testing
   }
 
   @Test func `an ID prefix must be unique`() throws {
-    #expect(try FakeSwarm.nodes(2).find("node", "abc2").name == "n2")
+    #expect(try FakeSwarm.nodes(2).findByNameOrID("node", "abc2").name == "n2")
     #expect(throws: SwarmError.ambiguous(noun: "node", prefix: "abc")) {
-      try FakeSwarm.nodes(2).find("node", "abc")
+      try FakeSwarm.nodes(2).findByNameOrID("node", "abc")
     }
   }
 }

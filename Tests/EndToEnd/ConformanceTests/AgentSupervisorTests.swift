@@ -39,7 +39,7 @@ extension Conformance {
         isReleased: Bool = false
       ) throws {
         let stop = stopMilliseconds.map {
-          DesiredContainerState.Stop(graceMilliseconds: $0, generation: generation)
+          DesiredContainerState.StopRequest(graceMilliseconds: $0, generation: generation)
         }
         try directory.write(
           DesiredPodState(
@@ -246,7 +246,7 @@ extension Conformance {
       try pod.writeDesiredState(1, spec)
       let first = try pod.supervisor()
       // Busy-waiting reaches times that a timer's resolution would miss.
-      let moment = Machine.now() + .microseconds(Int64(random.below(20_000)))
+      let moment = Machine.now() + .microseconds(Int64(random.randomBelow(20_000)))
       while Machine.now() < moment {}
       try await first.kill()
       let second = try pod.supervisor()

@@ -199,9 +199,9 @@ extension Conformance {
         var random = PRNG(seed: UInt64(seed))
         try await node.putDesiredPod("u1", "exec sleep 600")
         for _ in 0..<3 {
-          let moment = Machine.now() + .microseconds(Int64(random.below(120_000)))
+          let moment = Machine.now() + .microseconds(Int64(random.randomBelow(120_000)))
           while Machine.now() < moment { try await Task.sleep(for: .milliseconds(1)) }
-          if random.chance(Ratio(1, in: 2)), let supervisor = try node.supervisor("u1") {
+          if random.randomBool(Probability(1, in: 2)), let supervisor = try node.supervisor("u1") {
             try supervisor.signal(.kill)
           }
           try await node.killAgent()

@@ -33,7 +33,7 @@ private final class WatchingClient {
   }
 
   func observeShutdown(of member: RunningProgram) throws {
-    let watch = client.start("/etcdserverpb.Watch/Watch", timeout: nil) { [weak self] event in
+    let watch = client.startCall("/etcdserverpb.Watch/Watch", timeout: nil) { [weak self] event in
       switch event {
       case .message: self?.messages += 1
       case .ended(let error): self?.finalError = error
@@ -44,7 +44,7 @@ private final class WatchingClient {
     watch.send(Bytes([0x0A, 3, 0x0A, 1, 0x61]))
     #expect(loop.run(atMost: .seconds(10)) { messages == 1 }, "the watch is created")
     // PutRequest { key: "a", value: "1" }
-    client.unary(
+    client.startUnaryCall(
       "/etcdserverpb.KV/Put", Bytes([0x0A, 1, 0x61, 0x12, 1, 0x31]), timeout: .seconds(10)
     ) { _ in }
     #expect(loop.run(atMost: .seconds(10)) { messages == 2 }, "and hears of the write")

@@ -14,7 +14,7 @@ actor RolloutCluster {
   private var version = 0
   /// A token in the command line of every pod process, so that the processes can be found on the
   /// host.
-  private let token = 1_000_000_000 + Machine.randomWord() % 1_000_000_000
+  private let token = 1_000_000_000 + Machine.randomUInt64() % 1_000_000_000
 
   static let replicas = 4
   static let nodes = ["n1", "n2"]

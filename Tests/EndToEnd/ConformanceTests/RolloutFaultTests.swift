@@ -20,9 +20,9 @@ extension Conformance {
         try await cluster.awaitConvergence("the first version runs")
         for moment in 0..<Self.moments {
           try await cluster.rollOut()
-          let due = Machine.now() + .microseconds(random.below(Self.longestDelay))
+          let due = Machine.now() + .microseconds(random.randomBelow(Self.longestDelay))
           while Machine.now() < due { try await Task.sleep(for: .milliseconds(1)) }
-          try await kill(cluster, random.below(100))
+          try await kill(cluster, random.randomBelow(100))
           try await repair(cluster)
           try await cluster.awaitConvergence("\(part) was killed, moment \(moment)")
         }

@@ -72,7 +72,7 @@ private final class StalledWatchers {
     let configuration = APIServerConfiguration(
       core: core, address: SocketAddress(.loopbackV4, port: 0),
       tls: try TLSContext(
-        APIServerConfiguration.settings(credentials, clients: "\(pki)/api-ca.crt")))
+        APIServerConfiguration.servingTLSSettings(credentials, clients: "\(pki)/api-ca.crt")))
     client = try StoreClient(
       endpoints: try cluster.endpoints(),
       credentials: StoreCredentials(
@@ -128,7 +128,7 @@ private final class StalledWatchers {
       growth = max(growth, try Self.residentBytes() - before)
     }
     #expect(try openWatchCount() == 1)
-    for stream in streams { stream.resume() }
+    for stream in streams { stream.resumeReading() }
     #expect(loop.run(atMost: .seconds(20)) { endings.count == stalledCount })
     for stream in streams { stream.cancel() }
     var hasStopped = false
@@ -142,7 +142,7 @@ private final class StalledWatchers {
     switch event {
     case .head:
       heads += 1
-      streams[number].pause()
+      streams[number].pauseReading()
     case .body(let bytes): receivedBytes[number, default: 0] += bytes.count
     case .end: endings.append((receivedBytes[number, default: 0], true))
     case .failed: endings.append((receivedBytes[number, default: 0], false))

@@ -166,7 +166,7 @@ extension Conformance {
         let preface = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
         let starts: [[UInt8]] = [[], preface, Array("GET / HTTP/1.1\r\n".utf8), [0x16, 3, 1]]
         for round in 0..<24 {
-          let garbage = (0..<random.below(3_000)).map { _ in
+          let garbage = (0..<random.randomBelow(3_000)).map { _ in
             UInt8(truncatingIfNeeded: random.next())
           }
           let file = "\(cluster.directory.path)/garbage"

@@ -101,7 +101,7 @@ struct UpCluster {
     var found: [String: ProcessIdentity] = [:]
     guard Files.exists("\(path)/run") else { return [:] }
     for name in try Files.list("\(path)/run") {
-      guard let identity = ProcessIdentity.read("\(path)/run/\(name)") else { continue }
+      guard let identity = ProcessIdentity.readPIDFile("\(path)/run/\(name)") else { continue }
       found[String(name.prefix { $0 != "." })] = identity
     }
     return found

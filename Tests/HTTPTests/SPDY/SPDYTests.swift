@@ -25,7 +25,7 @@ import Testing
     var found: [SPDYFrame] = []
     for start in stride(from: 0, to: bytes.count, by: size) {
       var part = bytes.dropFirst(start).prefix(size)
-      while let next = try reader.next(from: &part) { found.append(next) }
+      while let next = try reader.nextFrame(from: &part) { found.append(next) }
     }
     return found
   }
@@ -64,9 +64,9 @@ import Testing
     var random = PRNG(seed: 1)
     for _ in 0..<3_000 {
       var damaged = valid
-      damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
+      damaged[random.randomBelow(damaged.count)] = UInt8(random.randomBelow(256 as Int))
       let complete = try? read(Bytes(damaged))
-      let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
+      let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.randomBelow(9))
       #expect(complete == cut)
     }
   }

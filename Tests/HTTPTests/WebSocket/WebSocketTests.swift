@@ -15,7 +15,7 @@ import Testing
     var found: [WebSocketMessage] = []
     for start in stride(from: 0, to: bytes.count, by: size) {
       var part = bytes.dropFirst(start).prefix(size)
-      while let next = try reader.next(from: &part) { found.append(next) }
+      while let next = try reader.nextMessage(from: &part) { found.append(next) }
     }
     return found
   }
@@ -44,8 +44,8 @@ import Testing
     var reader = WebSocketReader(from: .server, messageBytesMax: 100)
     // The unmasked "Hello" of RFC 6455 §5.7, and then the masked one.
     var input = try bytes("810548656c6c6f818537fa213d7f9f4d5158")
-    #expect(try reader.next(from: &input) == .init(.text, "Hello"))
-    #expect(throws: WebSocketError.wrongMasking) { try reader.next(from: &input) }
+    #expect(try reader.nextMessage(from: &input) == .init(.text, "Hello"))
+    #expect(throws: WebSocketError.wrongMasking) { try reader.nextMessage(from: &input) }
     #expect(try WebSocketMessage(.text, "a").encoded(from: .client) == bytes("81810000000061"))
   }
 
@@ -81,9 +81,9 @@ import Testing
     var random = PRNG(seed: 1)
     for _ in 0..<3_000 {
       var damaged = valid
-      damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
+      damaged[random.randomBelow(damaged.count)] = UInt8(random.randomBelow(256 as Int))
       let complete = try? read(Bytes(damaged))
-      let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
+      let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.randomBelow(9))
       #expect(complete == cut)
     }
   }

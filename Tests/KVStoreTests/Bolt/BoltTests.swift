@@ -8,7 +8,7 @@ import Testing
 
   private func buckets(entries count: Int, _ random: inout PRNG) -> Buckets {
     let entries = (0..<count).map { number in
-      let length = random.chance(Ratio(1, in: 50)) ? random.below(70_000) : random.below(600)
+      let length = random.randomBool(Probability(1, in: 50)) ? random.randomBelow(70_000) : random.randomBelow(600)
       let value = Bytes(Array(repeating: UInt8(truncatingIfNeeded: number), count: length))
       return BoltEntry(key: Bytes("k\(1_000_000 + number)"), value: value)
     }
@@ -16,15 +16,15 @@ import Testing
   }
 
   private func file(of buckets: Buckets) -> Bytes {
-    var plan = BoltPlan()
+    var plan = BoltLayoutPlan()
     for bucket in buckets {
       plan.start(bucket: bucket.name)
       for entry in bucket.entries { plan.add(entry) }
     }
     var (writer, buffer) = (BoltWriter(plan), ByteBuffer())
-    writer.start(into: &buffer)
+    writer.writeInitialPages(into: &buffer)
     for entry in buckets.flatMap(\.entries) { writer.add(entry, into: &buffer) }
-    writer.finish(into: &buffer)
+    writer.writeFinalPages(into: &buffer)
     #expect(UInt64(buffer.count) == writer.size)
     return buffer.take()
   }
@@ -67,9 +67,9 @@ import Testing
     var rejected = 0
     for _ in 0..<3_000 {
       var damaged = original
-      for _ in 0...random.below(6) {
+      for _ in 0...random.randomBelow(6) {
         // The structural fields are at the start of a page.
-        let offset = 4096 * random.below(original.count / 4096) + random.below(96)
+        let offset = 4096 * random.randomBelow(original.count / 4096) + random.randomBelow(96)
         damaged[offset] = UInt8(truncatingIfNeeded: random.next())
       }
       if (try? read(Bytes(damaged))) == nil { rejected += 1 }

@@ -80,16 +80,16 @@ import Testing
   }
 
   private static func mutated(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
-    if random.below(5) > 0 {
+    if random.randomBelow(5) > 0 {
       if let member = value.object?.members.randomElement(using: &random) {
         return value.replacing([member.name: mutated(member.value, &random)])
       }
       if let elements = value.array { return .array(elements.map { mutated($0, &random) }) }
     }
     let odd: [JSONValue] = [
-      .null, true, 0, -1, .integer(Int.max), .real(1e300), "", "é/..", [], [.null], [:], [[:]],
+      .null, true, 0, -1, .integer(Int.max), .double(1e300), "", "é/..", [], [.null], [:], [[:]],
     ]
-    return odd[random.below(odd.count)]
+    return odd[random.randomBelow(odd.count)]
   }
 
   private static let fullApp = """

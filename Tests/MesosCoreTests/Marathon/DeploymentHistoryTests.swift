@@ -13,7 +13,7 @@ import Testing
   func `deleting any obsolete deployments preserves the retained history`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     var stored: [Deployment] = []
-    var trees = [Tree()]
+    var trees = [AppTree()]
     for number in 1...60 {
       let draft = try edit(DeploymentHistory(stored), &random)
       var deployment = try Deployment(
@@ -22,29 +22,29 @@ import Testing
       trees.append(draft.tree)
       stored.append(deployment)
       let deleted = DeploymentHistory(stored, limit: retainedCount).obsolete.filter { _ in
-        random.below(2) == 0
+        random.randomBelow(2) == 0
       }
       stored.removeAll(where: deleted.contains)
 
       let history = DeploymentHistory(stored, limit: retainedCount)
       for past in max(number - retainedCount, 0)...number {
-        #expect(history.through(past).tree == trees[past])
+        #expect(history.historyUpToDeployment(past).tree == trees[past])
       }
       for id in history.running.flatMap(\.changedIDs) {
-        #expect(history.through(19).tree.apps[id] == trees[19].apps[id])
+        #expect(history.historyUpToDeployment(19).tree.apps[id] == trees[19].apps[id])
       }
     }
     #expect(stored.count < 20)
   }
 
-  private func edit(_ history: DeploymentHistory, _ random: inout PRNG) throws -> Draft {
+  private func edit(_ history: DeploymentHistory, _ random: inout PRNG) throws -> AppTreeDraft {
     var draft = history.draft(at: WallTime(milliseconds: 1000))
-    for _ in 0...random.below(2) {
-      let id = ids[random.below(ids.count)]
-      switch random.below(6) {
-      case 0: draft.remove(id.parent)
-      case 1: draft.remove(id)
-      default: try draft.putApp(id, ["cmd": .text(random.below(3))], isPartial: false)
+    for _ in 0...random.randomBelow(2) {
+      let id = ids[random.randomBelow(ids.count)]
+      switch random.randomBelow(6) {
+      case 0: draft.removeAppOrGroup(id.parent)
+      case 1: draft.removeAppOrGroup(id)
+      default: try draft.putApp(id, ["cmd": .optionalString(random.randomBelow(3))], isPartial: false)
       }
     }
     return draft

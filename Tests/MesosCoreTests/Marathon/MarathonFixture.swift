@@ -10,7 +10,7 @@ import Testing
 
 /// A test fixture for `Marathon` that stores its deployments. No pod ever runs.
 struct MarathonFixture {
-  var marathon = Marathon(defaultImage: "busybox")
+  var marathon = MarathonController(defaultImage: "busybox")
   var cache = ControllerCache()
   /// The clock is fixed, and versions must still be distinct.
   let now = WallTime(milliseconds: 1_800_000_000_000)
@@ -23,11 +23,11 @@ struct MarathonFixture {
   mutating func call(_ method: String, _ target: String, _ body: String = "") throws
     -> MarathonResponse
   {
-    let (path, query) = target.cut(at: "?")
+    let (path, query) = target.splitOnce(at: "?")
     let request = MarathonRequest(
-      Caller(method: method, path: path), query: try #require(URLQuery(Array(query.utf8)[...])),
+      DeploymentRequester(method: method, path: path), query: try #require(URLQuery(Array(query.utf8)[...])),
       authority: "localhost", body: Bytes(body))
-    let response = marathon.response(request, from: cache, now: now)
+    let response = marathon.handleRequest(request, from: cache, now: now)
     for write in response.writes { cache.apply(.changed(write.body), to: .history) }
     return response
   }
@@ -46,10 +46,10 @@ struct MarathonFixture {
 }
 
 extension MarathonResponse {
-  var rejectedPaths: [String] { json.list("details").compactMap { $0["path"]?.string } }
+  var rejectedPaths: [String] { json.arrayMember("details").compactMap { $0["path"]?.string } }
 
   /// Returns the apps in each step of a dry run.
   var steps: [[String]] {
-    json.list("steps").map { $0.list("actions").compactMap { $0["app"]?.string } }
+    json.arrayMember("steps").map { $0.arrayMember("actions").compactMap { $0["app"]?.string } }
   }
 }

@@ -10,11 +10,11 @@ import Testing
 
   /// Returns each framework's number of tasks, when each launches one for every offer that fits.
   private func fill(_ pool: Resources, with requests: [Resources]) -> [Int] {
-    var candidates = requests.indices.map { Allocator.Candidate(id: "\($0)") }
+    var candidates = requests.indices.map { OfferAllocator.Candidate(id: "\($0)") }
     var (counts, free) = (requests.map { _ in 0 }, pool)
     while true {
-      var allocator = Allocator(pool: pool, candidates: candidates)
-      guard let chosen = allocator.allocate(free, on: "n1").flatMap(Int.init) else { return counts }
+      var allocator = OfferAllocator(pool: pool, candidates: candidates)
+      guard let chosen = allocator.chooseFramework(free, on: "n1").flatMap(Int.init) else { return counts }
       if free.covers(requests[chosen]) {
         free -= requests[chosen]
         candidates[chosen].allocated += requests[chosen]
@@ -33,9 +33,9 @@ import Testing
   @Test func `an allocation is Pareto efficient and envy-free up to one task`() {
     for seed in 0..<UInt64(300) {
       var random = PRNG(seed: seed)
-      let pool = resources(50 + random.below(200), 50 + random.below(400))
-      let requests = (0..<2 + random.below(4)).map { _ in
-        resources(1 + random.below(8), 1 + random.below(16))
+      let pool = resources(50 + random.randomBelow(200), 50 + random.randomBelow(400))
+      let requests = (0..<2 + random.randomBelow(4)).map { _ in
+        resources(1 + random.randomBelow(8), 1 + random.randomBelow(16))
       }
       let counts = fill(pool, with: requests)
       func held(by index: Int, plus more: Int = 0) -> Resources {
@@ -52,21 +52,21 @@ import Testing
   }
 
   @Test func `an outstanding offer counts toward the framework's share`() {
-    var allocator = Allocator(pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
-    #expect(["n1", "n2"].map { allocator.allocate(resources(4, 4), on: $0) } == ["a", "b"])
+    var allocator = OfferAllocator(pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
+    #expect(["n1", "n2"].map { allocator.chooseFramework(resources(4, 4), on: $0) } == ["a", "b"])
   }
 
   @Test func `an idle framework gets offers last regardless of its share`() {
-    var allocator = Allocator(
+    var allocator = OfferAllocator(
       pool: resources(8, 8),
       candidates: [.init(id: "a", isIdle: true), .init(id: "b", allocated: resources(7, 7))])
-    #expect(allocator.allocate(resources(1, 1), on: "n1") == "b")
+    #expect(allocator.chooseFramework(resources(1, 1), on: "n1") == "b")
   }
 
   @Test func `a decline filter does not block a larger offer`() {
-    var allocator = Allocator(
+    var allocator = OfferAllocator(
       pool: resources(8, 8), candidates: [.init(id: "a", declined: ["n1": resources(2, 2)])])
-    #expect(allocator.allocate(resources(2, 1), on: "n1") == nil)
-    #expect(allocator.allocate(resources(3, 1), on: "n1") == "a")
+    #expect(allocator.chooseFramework(resources(2, 1), on: "n1") == nil)
+    #expect(allocator.chooseFramework(resources(3, 1), on: "n1") == "a")
   }
 }

@@ -38,7 +38,7 @@ struct MasterRig {
 
   func sentEvents(_ kind: String) -> [JSONValue] { events.compactMap { $0[kind] } }
 
-  func pods(in namespace: String) -> [ObservedPod] { OfferObjects(cache).pods(in: namespace) }
+  func pods(in namespace: String) -> [ObservedPod] { OffersClusterSnapshot(cache).pods(in: namespace) }
 
   mutating func resizeNode(to cores: Int) {
     let status: JSONValue = [
@@ -62,7 +62,7 @@ struct MasterRig {
     master.receive(Bytes(call.text()), as: lastCall, from: "me", streamID: streamID, now: now)
   }
 
-  mutating func reconcile() -> ControllerStep {
+  mutating func reconcile() -> ReconcileResult {
     let step = master.reconcile(.everything, in: cache, now: now)
     for effect in master.takeEffects() {
       switch effect {
@@ -82,7 +82,7 @@ struct MasterRig {
       let path = writes[0].path.split(separator: "/").map(String.init)
       let collection: FollowedCollection = path[4] == "pods" ? .pods : .records
       if writes[0].method == "DELETE" {
-        cache.apply(.removed(collection.address(of: name, in: path[3]).object()), to: collection)
+        cache.apply(.removed(collection.address(of: name, in: path[3]).makeObject()), to: collection)
       } else {
         let bound = JSONMergePatch.apply(["spec": ["nodeName": "n1"]], to: writes[0].body)
         cache.apply(.changed(bound), to: collection)

@@ -38,7 +38,7 @@ import Testing
     cores: String, offers: Int
   ) {
     let spec: JSONValue = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
-    let pod = FollowedCollection.pods.address(of: "large", in: "default").object(["spec": spec])
+    let pod = FollowedCollection.pods.address(of: "large", in: "default").makeObject(["spec": spec])
     rig.cache.apply(.changed(pod), to: .pods)
     rig.resizeNode(to: 6)
     rig.runUntilIdle()
@@ -79,7 +79,7 @@ import Testing
 
   @Test mutating func `tasks keep running for the failover timeout after the stream closes`() {
     rig.call("ACCEPT", rig.acceptBody)
-    rig.master.closed(1, now: rig.now)
+    rig.master.handleConnectionClosed(1, now: rig.now)
     rig.runUntilIdle()
     rig.runUntilIdle(after: 59)
     #expect(rig.pods(in: "mesos").count == 1)

@@ -47,7 +47,7 @@ import Testing
     try rig.advance(5, load: ["a": 2, "b": 0])
     #expect(rig.reportedErrors.map { $0.contains(message) } == [true], "\(rig.reportedErrors)")
     #expect(rig.postSummaries == ["1: a firing"])
-    let rules = rig.ruler.rulesPage(type: nil)["groups"]?[0]?["rules"]?.array
+    let rules = rig.ruler.rulesResponse(type: nil)["groups"]?[0]?["rules"]?.array
     #expect(rules?.map { $0["health"]?.string } == ["err", "ok"])
   }
 
@@ -68,7 +68,7 @@ import Testing
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
-      let message = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
+      let message = (0...random.randomBelow(5)).map { (_: Int) in parts[random.randomBelow(parts.count)] }
       let template = "{{ \(message.joined(separator: " ")) }}"
       let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(template)'}}")
       #expect(rig.posts.count + rig.reportedErrors.count == 1, "\(template)")

@@ -8,7 +8,7 @@ final class RulerRig {
   private(set) var ruler = Ruler(externalURL: "http://monitor")
   /// The values of the metric, keyed by the label `host`.
   var load: [String: Double] = [:]
-  var response = Integration.DeliveryResult.status(200)
+  var response = ReceiverIntegration.DeliveryResult.status(200)
   private(set) var posts: [(second: Int64, body: JSONValue)] = []
   private(set) var reportedErrors: [String] = []
   private(set) var file = Bytes()
@@ -101,8 +101,8 @@ final class RulerRig {
 
   private var source: [TimeSeries] { samples.map(TimeSeries.init) }
 
-  private var moment: Moment {
-    Moment(
+  private var moment: ClockReading {
+    ClockReading(
       instant: Instant(nanoseconds: second * 1_000_000_000),
       wall: WallTime(milliseconds: second * 1000))
   }

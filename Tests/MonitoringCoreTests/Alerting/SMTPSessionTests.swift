@@ -24,7 +24,7 @@ import Testing
     for _ in 0..<2000 {
       var session = SMTPSession(email, encryption: .startTLS, login: ("", "user", "password"))
       replies: while true {
-        switch session.receive(Bytes(pieces[random.below(pieces.count)])) {
+        switch session.receive(Bytes(pieces[random.randomBelow(pieces.count)])) {
         case nil: continue
         case .send(let text): #expect(["EHLO localhost\r\n", "STARTTLS\r\n"].contains(text))
         case .startTLS:

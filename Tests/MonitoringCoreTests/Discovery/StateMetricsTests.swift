@@ -6,7 +6,7 @@ import Testing
   private func page(_ collection: ClusterObjects.Collection, _ fields: String) throws -> String {
     var cluster = try SampleCluster()
     try cluster.add(collection, "metadata: {name: a}\n" + fields)
-    return StateMetrics.text(of: ClusterObjects(cluster.collections)).text
+    return StateMetrics.renderMetrics(of: ClusterObjects(cluster.collections)).text
   }
 
   @Test func `the metrics include workloads`() throws {

@@ -127,7 +127,7 @@ extension TargetDiscovery {
     ),
   ])
   func `pod state metrics use the names of kube-state-metrics`(name: String, rest: String) throws {
-    let page = StateMetrics.text(of: ClusterObjects(try SampleCluster().collections)).text
+    let page = StateMetrics.renderMetrics(of: ClusterObjects(try SampleCluster().collections)).text
     #expect(page.contains("kube_pod_\(name){namespace=\"shop\",pod=\"web-1\",\(rest)\n"))
   }
 }

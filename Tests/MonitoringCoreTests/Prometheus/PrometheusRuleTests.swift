@@ -42,7 +42,7 @@ import Testing
     {
       for document in try YAMLDocument.documents(in: contents(of: file)).map(\.value) {
         let object: JSONValue = ["spec": document["spec"] ?? document]
-        rules += RuleGroup.groups(in: object, errors: &errors).flatMap(\.rules)
+        rules += RuleGroup.parseGroups(in: object, errors: &errors).flatMap(\.rules)
       }
     }
     for case .failure(let mistake) in rules.map(\.compiled) { errors.append(mistake) }

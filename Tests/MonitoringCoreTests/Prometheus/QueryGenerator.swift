@@ -18,8 +18,8 @@ final class QueryGenerator {
   /// Returns an instant request and a range request for one generated query.
   func requests() -> [PrometheusAPIRequest] {
     let depth = random.pick([1, 2, 2, 3, 3, 4])
-    let query = random.chance(Ratio(1, in: 20)) ? scalar(depth) : vector(depth, isExact: false)
-    let time = Double(15 * random.below(160) as Int) + random.pick([0, 0, 0.001, 7.25])
+    let query = random.randomBool(Probability(1, in: 20)) ? scalar(depth) : vector(depth, isExact: false)
+    let time = Double(15 * random.randomBelow(160) as Int) + random.pick([0, 0, 0.001, 7.25])
     let step = random.pick([15, 60, 97.5, 150])
     return [.instant(query, at: time), .range(query, from: time - 10 * step, step: step)]
   }
@@ -27,7 +27,7 @@ final class QueryGenerator {
   private func vector(_ depth: Int, isExact: Bool = true) -> String {
     guard depth > 0 else { return selector() + timeModifiers() }
     let childDepth = depth - 1
-    if !isExact, random.chance(Ratio(1, in: 2)) { return inexactVector(childDepth) }
+    if !isExact, random.randomBool(Probability(1, in: 2)) { return inexactVector(childDepth) }
     return choose(
       { self.operation(childDepth) }, { self.operation(childDepth) }, { self.call(childDepth) },
       { self.windowCall(childDepth) }, { self.aggregation(childDepth) },
@@ -124,7 +124,7 @@ final class QueryGenerator {
   }
 
   private func scalar(_ depth: Int) -> String {
-    guard depth > 0, random.chance(Ratio(1, in: 2)) else {
+    guard depth > 0, random.randomBool(Probability(1, in: 2)) else {
       return randomWord("0 1 1 2 2 3 0.5 -1 10 .25 1e1 0x10 pi() NaN Inf")
     }
     return choose(
@@ -151,7 +151,7 @@ final class QueryGenerator {
   private func timeModifiers() -> String {
     let offset = " offset \(randomWord("30s 5m -1m 1m1s500ms"))"
     let anchor = " @ \(randomWord("start() end() \(SyntheticSeries.time(900))"))"
-    return random.chance(Ratio(3, in: 4))
+    return random.randomBool(Probability(3, in: 4))
       ? "" : random.pick([offset, offset, anchor, anchor + offset])
   }
 

@@ -57,13 +57,13 @@ struct SyntheticSeries {
     var samples: [Sample] = []
     var (value, missing) = (0.0, 0)
     for second in stride(from: Self.startSeconds, through: Self.startSeconds + 2400, by: 30) {
-      let time = second * 1000 + Int64(random.below(jitter))
+      let time = second * 1000 + Int64(random.randomBelow(jitter))
       value = next(shape, after: value)
       if missing > 0 {
         missing -= 1
-      } else if hasGaps, random.chance(Ratio(1, in: 30)) {
-        missing = random.below(16)
-        if random.chance(Ratio(1, in: 2)) {
+      } else if hasGaps, random.randomBool(Probability(1, in: 30)) {
+        missing = random.randomBelow(16)
+        if random.randomBool(Probability(1, in: 2)) {
           samples.append(Sample(time: time, value: Sample.staleMarker))
         }
       } else {
@@ -75,9 +75,9 @@ struct SyntheticSeries {
   }
 
   private mutating func next(_ shape: Shape, after value: Double) -> Double {
-    let fraction = Double(random.below(1_000_000_000) as Int) / 1e9
+    let fraction = Double(random.randomBelow(1_000_000_000) as Int) / 1e9
     return switch shape {
-    case .counter(let scale): (random.chance(Ratio(1, in: 40)) ? 0 : value) + scale * fraction
+    case .counter(let scale): (random.randomBool(Probability(1, in: 40)) ? 0 : value) + scale * fraction
     case .gauge(let scale): scale * fraction
     case .oneOf(let values): random.pick(values)
     }
@@ -85,5 +85,5 @@ struct SyntheticSeries {
 }
 
 extension PRNG {
-  mutating func pick<Element>(_ options: [Element]) -> Element { options[below(options.count)] }
+  mutating func pick<Element>(_ options: [Element]) -> Element { options[randomBelow(options.count)] }
 }

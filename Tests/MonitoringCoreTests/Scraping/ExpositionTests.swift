@@ -41,14 +41,14 @@ import Testing
   }
 
   @Test(arguments: [
-    ("<html>", SyntaxProblem.metricName), ("1a 1", .metricName), ("a-1", .metricName),
+    ("<html>", ExpositionSyntaxError.metricName), ("1a 1", .metricName), ("a-1", .metricName),
     ("a", .value), ("a 0x10", .value), ("a snan(2)", .value), ("a 1.2.3", .value),
     ("a{b} 1", .labelName), ("a{b=c} 1", .labelValue), (#"a{b="c} 1"#, .labelsEnd),
     (#"a{b="1" c="2"} 1"#, .labelsEnd), (#"a{b="1",b="2"} 1"#, .repeatedLabel),
     ("a 1 1.5", .timestamp), ("a 1 NaN", .timestamp), ("a 1 2 3", .lineEnd),
   ])
   func `an invalid line is reported, and no sample of its page is stored`(
-    line: String, problem: SyntaxProblem
+    line: String, problem: ExpositionSyntaxError
   )
     throws
   {
@@ -59,7 +59,7 @@ import Testing
   @Test func `decimals are rounded as the standard library rounds them`() {
     var random = PRNG(seed: 1)
     for _ in 0..<5000 {
-      let text = "\(random.next() >> (30 + random.below(34))).\(random.below(10_000_000))"
+      let text = "\(random.next() >> (30 + random.randomBelow(34))).\(random.randomBelow(10_000_000))"
       #expect(Double(exposed: Array(text.utf8)[...]) == Double(text))
     }
   }
@@ -70,10 +70,10 @@ import Testing
     var readCount = 0
     for _ in 0..<1500 {
       var page = Self.page.array
-      for _ in 0...random.below(3) {
-        page[random.below(page.count)] = characters[random.below(characters.count)]
+      for _ in 0...random.randomBelow(3) {
+        page[random.randomBelow(page.count)] = characters[random.randomBelow(characters.count)]
       }
-      if random.chance(Ratio(1, in: 4)) { page.removeLast(random.below(page.count)) }
+      if random.randomBool(Probability(1, in: 4)) { page.removeLast(random.randomBelow(page.count)) }
       let failure = harness.scrape(Bytes(page)).failure
       #expect(failure == ScrapeHarness().scrape(Bytes(page)).failure)
       if failure == nil { readCount += 1 }

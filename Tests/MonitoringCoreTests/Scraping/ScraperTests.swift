@@ -64,8 +64,8 @@ import Testing
   @Test func `an on-time scrape gets its scheduled time, and a late scrape the actual time`() {
     let harness = ScrapeHarness()
     let schedule = ScrapeSchedule(harness.scraper.target)
-    let planned = schedule.first(after: harness.now)
-    let following = [-1, 1001, 3500, -9500].map { schedule.next(after: planned, now: planned + $0) }
+    let planned = schedule.firstScrapeTime(after: harness.now)
+    let following = [-1, 1001, 3500, -9500].map { schedule.nextScrapeTime(after: planned, now: planned + $0) }
     #expect(following.map { $0 - planned } == [1000, 1000, 4000, -9000])
     let times = [-1, 50, 51].map { schedule.sampleTime(planned: planned, now: planned + $0) }
     #expect(times.map { $0 - planned } == [0, 0, 51])

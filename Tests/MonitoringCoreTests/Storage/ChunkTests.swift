@@ -13,11 +13,11 @@ import Testing
   private func value(of kind: Int, after last: Double, _ random: inout PRNG) -> Double {
     switch kind {
     case 0: last
-    case 1: last + Double(random.below(100))
-    case 2: Double(random.below(20_000) - 10_000) / 100
-    case 3: Double(random.below(1 << 30) * 4096)
+    case 1: last + Double(random.randomBelow(100))
+    case 2: Double(random.randomBelow(20_000) - 10_000) / 100
+    case 3: Double(random.randomBelow(1 << 30) * 4096)
     case 4: Double(bitPattern: random.next())
-    default: Self.specialValues[random.below(Self.specialValues.count)]
+    default: Self.specialValues[random.randomBelow(Self.specialValues.count)]
     }
   }
 
@@ -36,10 +36,10 @@ import Testing
   @Test func `every value and timestamp round-trips bit for bit`() throws {
     for seed in UInt64(0)..<300 {
       var random = PRNG(seed: seed)
-      var (kind, sample) = (random.below(6), Sample(time: 0, value: 0))
-      let samples = (0...random.below(256)).map { _ in
-        if random.chance(Ratio(1, in: 20)) { kind = random.below(6) }
-        sample.time += random.chance(Ratio(1, in: 10)) ? Int64(1 + random.below(1 << 30)) : 1000
+      var (kind, sample) = (random.randomBelow(6), Sample(time: 0, value: 0))
+      let samples = (0...random.randomBelow(256)).map { _ in
+        if random.randomBool(Probability(1, in: 20)) { kind = random.randomBelow(6) }
+        sample.time += random.randomBool(Probability(1, in: 10)) ? Int64(1 + random.randomBelow(1 << 30)) : 1000
         sample.value = value(of: kind, after: sample.value, &random)
         return sample
       }
@@ -54,10 +54,10 @@ import Testing
     #expect(bitsPerSample { _ in 0.1 + 0.2 } == 1)
     #expect(bitsPerSample { Double(1_000_000 + $0 * 15) } <= 3)
     // Each of these series has six bits of entropy per sample.
-    #expect(bitsPerSample { Double($0 * 100_000 + random.below(64)) } <= 10)
-    #expect(bitsPerSample { _ in Double(3600 + random.below(64)) / 100 } <= 10)
-    #expect(bitsPerSample { _ in Double((90_000 + random.below(64)) * 4096) } <= 10)
-    #expect(bitsPerSample { $0 == 9 ? Sample.staleMarker : Double(random.below(64)) } <= 10)
+    #expect(bitsPerSample { Double($0 * 100_000 + random.randomBelow(64)) } <= 10)
+    #expect(bitsPerSample { _ in Double(3600 + random.randomBelow(64)) / 100 } <= 10)
+    #expect(bitsPerSample { _ in Double((90_000 + random.randomBelow(64)) * 4096) } <= 10)
+    #expect(bitsPerSample { $0 == 9 ? Sample.staleMarker : Double(random.randomBelow(64)) } <= 10)
   }
 
   @Test func `decoders reject or decode corrupted bytes, and never trap`() {
@@ -69,7 +69,7 @@ import Testing
     let chunk = encoded(samples)
     func corrupted(_ bytes: Bytes) -> Bytes {
       var array = bytes.array
-      array[random.below(array.count)] = UInt8(random.below(256))
+      array[random.randomBelow(array.count)] = UInt8(random.randomBelow(256))
       return Bytes(array)
     }
     var rejections = 0

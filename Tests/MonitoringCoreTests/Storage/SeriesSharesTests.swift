@@ -3,25 +3,25 @@ import Testing
 @testable import MonitoringCore
 
 @Suite struct `Shares of the series limit` {
-  func fill(_ shares: inout SeriesShares, for owner: String, upTo limit: Int = .max) -> Int {
+  func fill(_ shares: inout SeriesCapacityQuota, for owner: String, upTo limit: Int = .max) -> Int {
     var count = 0
     while count < limit, shares.allocate(1, for: owner) { count += 1 }
     return count
   }
 
   @Test func `one namespace can use most of an idle monitor, but capacity remains for others`() {
-    var shares = SeriesShares(capacity: 10_000)
-    let counts = ["a", "b", SeriesShares.cluster].map { fill(&shares, for: $0) }
+    var shares = SeriesCapacityQuota(capacity: 10_000)
+    let counts = ["a", "b", SeriesCapacityQuota.cluster].map { fill(&shares, for: $0) }
     #expect(counts[0] >= 8000 && counts[1] >= 1500 && counts[2] > 0)
     #expect(counts.reduce(0, +) == 10_000)
   }
 
   @Test func `owners keep their previous shares, whichever target is scraped first`() {
-    var shares = SeriesShares(capacity: 10_000)
-    _ = (fill(&shares, for: SeriesShares.cluster, upTo: 3000), fill(&shares, for: "b", upTo: 2000))
+    var shares = SeriesCapacityQuota(capacity: 10_000)
+    _ = (fill(&shares, for: SeriesCapacityQuota.cluster, upTo: 3000), fill(&shares, for: "b", upTo: 2000))
     shares = shares.next
     for owner in ["a1", "a2", "a3", "a4", "a5", "a6"] { _ = fill(&shares, for: owner) }
-    #expect(fill(&shares, for: SeriesShares.cluster) >= 3000)
+    #expect(fill(&shares, for: SeriesCapacityQuota.cluster) >= 3000)
     #expect(fill(&shares, for: "b") >= 2000)
   }
 }

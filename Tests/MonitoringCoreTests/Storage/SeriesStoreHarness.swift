@@ -103,7 +103,7 @@ final class SeriesStoreHarness {
 
   private func step(_ event: SeriesStore.Event) {
     var effects: [SeriesStore.Effect] = []
-    let moment = Moment(instant: instant, wall: WallTime(milliseconds: now))
+    let moment = ClockReading(instant: instant, wall: WallTime(milliseconds: now))
     store.step([event], at: moment, into: &effects)
     for effect in effects {
       switch effect {

@@ -7,15 +7,15 @@ import Testing
   @Test(arguments: UInt64(0)..<5)
   func `queries over blocks and heads match a reference list of samples`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
-    func pick<Item>(_ items: Item...) -> Item { items[random.below(items.count)] }
+    func pick<Item>(_ items: Item...) -> Item { items[random.randomBelow(items.count)] }
     let harness = try SeriesStoreHarness()
     let start = harness.now
     for _ in 0..<900 {
-      harness.append(Double(random.below(1000)), to: ["__name__": "steady"])
+      harness.append(Double(random.randomBelow(1000)), to: ["__name__": "steady"])
       let labels: Labels = [
         "__name__": pick("a", "b"), "x": pick("", "a", "é\n"), "y": pick("", "b"),
       ]
-      harness.append(Double(random.below(1000)) / 8, to: labels)
+      harness.append(Double(random.randomBelow(1000)) / 8, to: labels)
       harness.advance(seconds: 20)
     }
     #expect(harness.store.blockCount == 2)
@@ -25,8 +25,8 @@ import Testing
           pick("__name__", "x", "y", "z"), pick(.equals, .differs, .matches, .matchesNot),
           pick("", "a", "b", "a|", ".+"))
       }
-      let first = start + Int64(random.below(900)) * 20_000
-      let times = first...first + Int64(random.below(600)) * 20_000
+      let first = start + Int64(random.randomBelow(900)) * 20_000
+      let times = first...first + Int64(random.randomBelow(600)) * 20_000
       let accepted = harness.appended.filter { labels, _ in
         matchers.allSatisfy { $0.accepts(labels[$0.name]) }
       }

@@ -55,9 +55,9 @@ import Testing
   }
 
   @Test func `a session fails if the supervisor disconnects without an exit code`() throws {
-    for event in [LinkEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
+    for event in [PodConnectionEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
       let driver = try driver("v4.channel.k8s.io")
-      driver.step(.link(LinkID(0), event))
+      driver.step(.link(PodConnectionID(0), event))
       let message = try #require(driver.drainMessages().dropFirst().first)
       #expect(try JSONValue(parsing: message.dropFirst(1))["reason"] == "InternalError")
     }
@@ -91,7 +91,7 @@ import Testing
   @Test func `a request without a command, a stream or a common protocol is rejected`() throws {
     for text in ["output=1", "command=sh", "command=sh&error=1&tty=1"] {
       let query = try #require(URLQuery(ArraySlice(text.utf8)))
-      #expect(throws: AgentPortError.self) { try StreamPurpose.exec(in: "main", query) }
+      #expect(throws: AgentPortError.self) { try StreamOperation.parseExec(in: "main", query) }
     }
     for fields in [SessionDriver.spdy("v5.channel.k8s.io"), SessionDriver.webSocket("chat"), [:]] {
       #expect(throws: AgentPortError.self) { try SessionDriver(.command(request), fields) }
@@ -105,8 +105,8 @@ import Testing
     ]
     var random = PRNG(seed: 1)
     for _ in 0..<5_000 {
-      let channel = Bytes([UInt8(truncatingIfNeeded: random.below(7 as Int) - 1)])
-      let rest = (0..<random.below(7 as Int)).map { _ in pieces[random.below(pieces.count)] }
+      let channel = Bytes([UInt8(truncatingIfNeeded: random.randomBelow(7 as Int) - 1)])
+      let rest = (0..<random.randomBelow(7 as Int)).map { _ in pieces[random.randomBelow(pieces.count)] }
       driver.sendMessage(Bytes(joining: [channel] + rest))
     }
     #expect(driver.closeReason == nil && !driver.session.isFinished)

@@ -18,14 +18,14 @@ import Testing
   @Test func `a client that has half-closed still receives the pod's data`() throws {
     driver.send(.data(stream: 3, "question", isLast: true))
     #expect(driver.drainCommands(3) == [.send("question"), .endOutput])
-    for event in [LinkEvent.received("answer"), .ended] { driver.step(.link(LinkID(3), event)) }
+    for event in [PodConnectionEvent.received("answer"), .ended] { driver.step(.link(PodConnectionID(3), event)) }
     #expect(
       try driver.drainFrames() == [.data(stream: 3, "answer", isLast: false), .end(3), .end(1)])
     #expect(driver.drainCommands(3) == [.disconnect] && !driver.session.isFinished)
   }
 
   @Test func `a pod that has half-closed still receives the client's data`() throws {
-    driver.step(.link(LinkID(3), .ended))
+    driver.step(.link(PodConnectionID(3), .ended))
     driver.send(.data(stream: 3, "more", isLast: true))
     #expect(try driver.drainFrames() == [.end(3), .end(1)])
     #expect(driver.drainCommands(3) == [.send("more"), .disconnect])
@@ -54,8 +54,8 @@ import Testing
     #expect(plain.drainMessages().map(Hex.encode) == ["005000", "015000", "020001", "030001"])
     plain.sendMessage("\u{2}question")
     #expect(plain.drainCommands(2) == [.connect(.port(256)), .send("question")])
-    plain.step(.link(LinkID(0), .unreachable(reason: "refused")))
-    for event in [LinkEvent.received("answer"), .ended] { plain.step(.link(LinkID(2), event)) }
+    plain.step(.link(PodConnectionID(0), .unreachable(reason: "refused")))
+    for event in [PodConnectionEvent.received("answer"), .ended] { plain.step(.link(PodConnectionID(2), event)) }
     #expect(
       plain.drainMessages() == [
         "\u{1}error forwarding port 80 to pod: refused", "\u{2}answer", .normalClosure,
@@ -70,12 +70,12 @@ import Testing
         .end(stream), .data(stream: stream, "x", isLast: false),
         .reset(stream: stream - 2, status: 5),
       ]
-      let events: [LinkEvent] = [.ended, .received("y"), .closed, .unreachable(reason: "no")]
-      for _ in 0..<random.below(6 as Int) {
-        if random.chance(Ratio(1, in: 2)) {
-          driver.send(frames[random.below(frames.count)])
+      let events: [PodConnectionEvent] = [.ended, .received("y"), .closed, .unreachable(reason: "no")]
+      for _ in 0..<random.randomBelow(6 as Int) {
+        if random.randomBool(Probability(1, in: 2)) {
+          driver.send(frames[random.randomBelow(frames.count)])
         } else {
-          driver.step(.link(LinkID(stream), events[random.below(events.count)]))
+          driver.step(.link(PodConnectionID(stream), events[random.randomBelow(events.count)]))
         }
       }
       driver.send(.reset(stream: stream, status: 5))

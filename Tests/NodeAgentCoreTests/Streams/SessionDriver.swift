@@ -8,7 +8,7 @@ final class SessionDriver {
   private(set) var session: StreamSession
   private(set) var closeReason: StreamSession.CloseReason?
   private var sent: [Bytes] = []
-  private var commands: [LinkID: [LinkCommand]] = [:]
+  private var commands: [PodConnectionID: [PodConnectionCommand]] = [:]
   private var writer = SPDYWriter()
   private var reader = SPDYReader()
 
@@ -23,7 +23,7 @@ final class SessionDriver {
     ["connection": "Upgrade", "upgrade": "SPDY/3.1", "x-stream-protocol-version": Bytes(offers)]
   }
 
-  init(_ purpose: StreamPurpose, _ fields: HeaderFields) throws {
+  init(_ purpose: StreamOperation, _ fields: HeaderFields) throws {
     session = try StreamSession(purpose, fields: fields) { $0 }
     step(.switched)
   }
@@ -52,7 +52,7 @@ final class SessionDriver {
   }
 
   func supervisorSends(_ frames: SupervisorFrame...) {
-    step(.link(LinkID(0), .received(Bytes(joining: frames.map(\.encoded)))))
+    step(.link(PodConnectionID(0), .received(Bytes(joining: frames.map(\.encoded)))))
   }
 
   /// Returns the payloads of the WebSocket messages since the last call.
@@ -65,18 +65,18 @@ final class SessionDriver {
     defer { sent = [] }
     return try sent.compactMap { bytes in
       var input = bytes
-      return try reader.next(from: &input)
+      return try reader.nextFrame(from: &input)
     }
   }
 
-  func drainCommands(_ link: UInt32 = 0) -> [LinkCommand] {
-    commands.removeValue(forKey: LinkID(link)) ?? []
+  func drainCommands(_ link: UInt32 = 0) -> [PodConnectionCommand] {
+    commands.removeValue(forKey: PodConnectionID(link)) ?? []
   }
 
   func drainSupervisorFrames() throws -> [SupervisorFrame] {
     var reader = SupervisorFrameReader()
     return try drainCommands().flatMap { command -> [SupervisorFrame] in
-      if case .send(let bytes) = command { try reader.read(bytes) } else { [] }
+      if case .send(let bytes) = command { try reader.readFrames(bytes) } else { [] }
     }
   }
 }

@@ -28,7 +28,7 @@ import Testing
   /// Returns the number of bytes written.
   @discardableResult
   private mutating func save(_ changes: [NetworkChange], pods: [String: LocalPod] = [:]) -> Int {
-    writer.apply(NetworkBatch(changes, revision: 1))
+    writer.apply(NetworkChangeBatch(changes, revision: 1))
     if writer.beginReadingPods() { writer.setPods(pods) }
     switch writer.nextWrite() {
     case nil: return 0
@@ -43,7 +43,7 @@ import Testing
 
   private func load(_ bytes: Bytes) -> Set<NetworkChange>? {
     guard var cached = CachedServices(decoding: bytes, boot: "first") else { return nil }
-    return Set(cached.batch(for: [:]).changes)
+    return Set(cached.takeBatch(for: [:]).changes)
   }
 
   @Test mutating func `a write costs only the size of the change, and the file size stays bounded`()
@@ -88,14 +88,14 @@ import Testing
     var (random, accepted) = (PRNG(seed: seed), 0)
     for _ in 0..<500 {
       var body = original
-      for _ in 0...random.below(2) {
-        let offset = random.below(body.count)
-        switch random.below(8) {
-        case 0: body.insert(UInt8(random.below(256)), at: offset)
+      for _ in 0...random.randomBelow(2) {
+        let offset = random.randomBelow(body.count)
+        switch random.randomBelow(8) {
+        case 0: body.insert(UInt8(random.randomBelow(256)), at: offset)
         case 1: body.remove(at: offset)
         case 2: body[offset] = 0xFF
-        case 3: body[offset] = body[random.below(body.count)]
-        default: body[offset] ^= 1 << UInt8(random.below(8))
+        case 3: body[offset] = body[random.randomBelow(body.count)]
+        default: body[offset] ^= 1 << UInt8(random.randomBelow(8))
         }
       }
       var block = ByteBuffer()
@@ -105,8 +105,8 @@ import Testing
       guard var cached = CachedServices(decoding: damaged, boot: "second") else { continue }
       accepted += 1
       let pods = ["a": pod(2), "b": pod(1)]
-      #expect(cached.batch(for: pods).changes.count <= 2)
-      #expect(cached.batch(for: pods).changes.isEmpty)
+      #expect(cached.takeBatch(for: pods).changes.count <= 2)
+      #expect(cached.takeBatch(for: pods).changes.isEmpty)
     }
     #expect((1..<500).contains(accepted))
   }
@@ -114,17 +114,17 @@ import Testing
   @Test mutating func `the cache keeps all endpoints when only the proxy restarts`() throws {
     save([slice(1, 1, 100)], pods: ["a": pod(1)])
     var cached = try #require(CachedServices(decoding: file, boot: "first"))
-    #expect(cached.batch(for: ["a": pod(1, listens: false)]).changes == [slice(1, 1, 100)])
+    #expect(cached.takeBatch(for: ["a": pod(1, listens: false)]).changes == [slice(1, 1, 100)])
   }
 
   @Test mutating func `the cache maps pods to their new addresses after a reboot`() throws {
     save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
     var cached = try #require(CachedServices(decoding: file, boot: "second"))
-    #expect(cached.batch(for: [:]).changes == [slice(1, 100), slice(2)])
+    #expect(cached.takeBatch(for: [:]).changes == [slice(1, 100), slice(2)])
     // Each pod now has the address that the other one had.
-    #expect(cached.batch(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [slice(2, 1)])
-    #expect(cached.batch(for: ["a": pod(2), "b": pod(1)]).changes == [slice(1, 2)])
-    let listed = cached.replace(with: NetworkBatch([slice(1, 2, 101)], revision: 9))
+    #expect(cached.takeBatch(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [slice(2, 1)])
+    #expect(cached.takeBatch(for: ["a": pod(2), "b": pod(1)]).changes == [slice(1, 2)])
+    let listed = cached.replaceCachedRecords(with: NetworkChangeBatch([slice(1, 2, 101)], revision: 9))
     #expect(listed.changes == [NetworkChange(removing: slice(2).key), slice(1, 2, 101)])
   }
 }

@@ -12,7 +12,7 @@ import Testing
       2: 000000FD000000000000000002000000:1F90 00000000000000000000000000000000:0000 0A
       3: 0000000000000000FFFF00000200000A:0016 00000000000000000000000000000000:0000 0A
       """
-    let found = ListeningSockets.endpoints(in: text, of: .tcp).map(\.description)
+    let found = ListeningSocketParser.parseEndpoints(in: text, of: .tcp).map(\.description)
     #expect(found == ["127.0.0.1:80", "[fd00::2]:8080", "10.0.0.2:22"])
   }
 }

@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test func `only a response that matches the query is accepted`() throws {
-    var exchange = UpstreamQuery(Lookup(question: Question(shop, .a)), id: 7)
+    var exchange = UpstreamQuery(DNSLookup(question: Question(shop, .a)), id: 7)
     let response = try DNSMessage(decoding: exchange.bytes).response(found(shop))
     let table: [((inout DNSMessage) -> Void, UpstreamQuery.ResponseOutcome)] = [
       ({ $0.id = 8 }, .ignored), ({ $0.flags = [] }, .ignored), ({ $0.question = nil }, .ignored),

@@ -9,7 +9,7 @@ import Testing
 /// The zone's answers themselves are checked with dig, in Tests/EndToEnd/network/names.
 @Suite struct `The index of names` {
   func change(_ random: inout PRNG) -> NetworkChange {
-    func pick<Value>(_ values: Value...) -> Value { values[random.below(values.count)] }
+    func pick<Value>(_ values: Value...) -> Value { values[random.randomBelow(values.count)] }
     let service = ServiceName(namespace: pick("x", "y"), name: pick("a", "b"))
     let record = ServiceRecord(clusterIPs: pick([], [podAddress(1)], [podAddress(2)]))
     let endpoints = (0..<pick(0, 1, 3)).map { _ in
@@ -103,7 +103,7 @@ import Testing
     var random = PRNG(seed: 11)
     let server = ServerUnderTest()
     for round in 0..<2000 {
-      let labels = (0..<round % 5).map { _ in fragments[random.below(fragments.count)] + "." }
+      let labels = (0..<round % 5).map { _ in fragments[random.randomBelow(fragments.count)] + "." }
       let text = labels.joined() + ["", "br.pod.", "web.br.svc."][round % 3] + "cluster.local"
       #expect(server.query(text, RecordType(UInt16(round % 34)))?.isConclusive == true, "\(text)")
     }

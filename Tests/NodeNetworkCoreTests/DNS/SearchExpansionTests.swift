@@ -39,8 +39,8 @@ import Testing
       var upstreamRecords: [DomainName: Answer] = [:]
       for owner in texts.flatMap({ [$0, $0 + ".lan", $0 + ".own"] }).map(name) {
         let kinds = [found(owner), found(owner), absent(.noError), Answer(.serverFailure)]
-        if random.chance(Ratio(1, in: 2)) {
-          upstreamRecords[owner] = kinds[random.below(kinds.count)]
+        if random.randomBool(Probability(1, in: 2)) {
+          upstreamRecords[owner] = kinds[random.randomBelow(kinds.count)]
         }
       }
       let (plain, helping) = (ServerUnderTest(), ServerUnderTest())

@@ -38,7 +38,7 @@ final class ServerUnderTest {
   }
 
   func send(_ question: Question, from pod: Int = 2, in namespace: String? = nil, id: UInt16 = 0) {
-    let client = NameClient(
+    let client = DNSClient(
       IPEndpoint(podAddress(pod), port: 1), namespace: namespace, receivedAt: now)
     handle(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
   }

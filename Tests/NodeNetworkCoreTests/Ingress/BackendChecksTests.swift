@@ -11,10 +11,10 @@ import Testing
   private mutating func round(errors: Int, failure: String?) throws -> Bool {
     let backend = IngressRoute.Backend(service: ServiceName(namespace: "a", name: "b"), port: "web")
     let endpoint = IPEndpoint(try #require(IPAddress("10.244.1.2")), port: 80)
-    let targets = checks.targets(
+    let targets = checks.endpointsToCheck(
       statistics: "a_b_web_http,BACKEND,0,0,0,1,9,9,9,9,0,0,,\(errors),0,0,0,UP,1\n",
       endpoints: [backend: [endpoint: 1]])
-    checks.record(targets.mapValues { $0.map { ($0, failure) } })
+    checks.recordResults(targets.mapValues { $0.map { ($0, failure) } })
     return !targets.isEmpty
   }
 
@@ -24,11 +24,11 @@ import Testing
   {
     #expect(try !round(errors: 0, failure: "timed out"))
     for _ in 0..<3 {
-      #expect(checks.problems { _, _ in nil }.isEmpty)
+      #expect(checks.unreachableBackendProblems { _, _ in nil }.isEmpty)
       #expect(try round(errors: 4, failure: "timed out"))
     }
-    #expect(checks.problems { _, _ in "n1" }.map(\.subject) == ["service/a/b"])
+    #expect(checks.unreachableBackendProblems { _, _ in "n1" }.map(\.subject) == ["service/a/b"])
     #expect(try round(errors: 4, failure: nil) && !round(errors: 4, failure: nil))
-    #expect(checks.problems { _, _ in nil }.isEmpty)
+    #expect(checks.unreachableBackendProblems { _, _ in nil }.isEmpty)
   }
 }

@@ -32,7 +32,7 @@ import Testing
     var random = PRNG(seed: 1)
     let configuration = try #require(files()["haproxy.cfg"])
     for _ in 0..<300 {
-      let bytes = (0..<12).map { _ in UInt8(random.below(256)) }
+      let bytes = (0..<12).map { _ in UInt8(random.randomBelow(256)) }
       let written = files(path: "/" + String(decoding: bytes, as: UTF8.self))
       #expect(written["haproxy.cfg"] == configuration)
       #expect(try delimiters(written) == delimiters(files()))

@@ -6,9 +6,9 @@ import Testing
 @Suite struct `The queue of password checks` {
   typealias Queue = PasswordQueue<Int>
 
-  func check(_ namespace: String, _ password: Int) throws -> Queue.Check {
+  func check(_ namespace: String, _ password: Int) throws -> Queue.PasswordCheck {
     let hash = try #require(PasswordHash("$2y$12$" + String(repeating: "a", count: 53)))
-    return Queue.Check(namespace: namespace, hash: hash, password: Bytes("\(password)"))
+    return Queue.PasswordCheck(namespace: namespace, hash: hash, password: Bytes("\(password)"))
   }
 
   @Test func `a check waits for at most one check of a busy namespace`() throws {
@@ -19,7 +19,7 @@ import Testing
     #expect(queue.startNext()?.namespace == "a")
     let isAccepted = queue.add(try check("b", 0), for: -1)
     #expect(isAccepted)
-    #expect(queue.finish() == [0])
+    #expect(queue.finishRunningCheck() == [0])
     #expect(queue.startNext()?.namespace == "b")
   }
 
@@ -27,7 +27,7 @@ import Testing
     var queue = Queue()
     for client in 0..<3 { _ = queue.add(try check("a", 7), for: client) }
     _ = queue.startNext()
-    #expect(queue.finish() == [0, 1, 2])
+    #expect(queue.finishRunningCheck() == [0, 1, 2])
     #expect(queue.startNext() == nil)
   }
 }

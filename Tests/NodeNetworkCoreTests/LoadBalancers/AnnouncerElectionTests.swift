@@ -42,7 +42,7 @@ private struct Segment {
       reports[name] = BalancerReport(held: elections[name]?.heldSince.map { [address: $0] } ?? [:])
     }
     elections[name]?.tick()
-    elections[name]?.decide(hasStore: hasStore)
+    elections[name]?.updateOwnership(hasStore: hasStore)
     guard let election = elections[name], !partitioned.contains(name) else { return }
     let stand = LoadBalancerHeartbeat.AddressStatus(
       address: address, term: election.record.term, isHolder: election.isHolder)
@@ -53,7 +53,7 @@ private struct Segment {
 }
 
 @Suite struct `Load balancer IP election` {
-  private let second = Int(Duration.seconds(1) / Announcer.interval)
+  private let second = Int(Duration.seconds(1) / LoadBalancerAnnouncer.interval)
 
   @Test func `a standby takes over the address within a second, even without the store`() {
     var segment = Segment("a", "b", "c")
@@ -138,14 +138,14 @@ private struct Segment {
       var random = PRNG(seed: seed)
       var segment = seed < 20 ? Segment("a", "b") : Segment("a", "b", "c", "d")
       for _ in 0..<12 {
-        let node = segment.names[random.below(segment.names.count)]
-        switch random.below(4) {
+        let node = segment.names[random.randomBelow(segment.names.count)]
+        switch random.randomBelow(4) {
         case 0: segment.partitioned.formSymmetricDifference([node])
         case 1: segment.withoutStore.formSymmetricDifference([node])
         case 2: segment.elections[node] = nil
         default: segment.reports[node] = nil
         }
-        segment.run(ticks: random.below(12))
+        segment.run(ticks: random.randomBelow(12))
       }
       (segment.partitioned, segment.withoutStore) = ([], [])
       segment.run(ticks: 2 * second)

@@ -14,7 +14,7 @@ import Testing
   private mutating func step(_ events: PolicyCore.Event..., after seconds: Int = 0) -> [String] {
     now = now + .seconds(seconds)
     var effects: [PolicyCore.Effect] = []
-    core.step(events, at: Moment(instant: now, wall: .init(milliseconds: 0)), into: &effects)
+    core.step(events, at: ClockReading(instant: now, wall: .init(milliseconds: 0)), into: &effects)
     for case .save(let contents) in effects { cache = contents }
     return effects.flatMap { effect -> [String] in
       switch effect {

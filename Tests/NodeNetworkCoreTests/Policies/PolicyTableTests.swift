@@ -46,7 +46,7 @@ import Testing
     }
     let pod = PolicyPod(
       namespace: "x", addresses: [PolicyScenario.address(0, .v4)], labels: [:], ports: [])
-    table.put(pod, in: "x", from: .agent(uid: "u"))
+    table.setPod(pod, in: "x", from: .agent(uid: "u"))
     _ = table.takeChanges()
     #expect(Set(table.layout.sets.map(\.name)).count { $0.hasPrefix("np/x/") } == 4)
   }
@@ -89,7 +89,7 @@ private struct PolicyScenario {
   }
 
   mutating func change() {
-    for _ in 0...random.below(3) as ClosedRange<Int> { changeOne(random.below(Self.count)) }
+    for _ in 0...random.randomBelow(3) as ClosedRange<Int> { changeOne(random.randomBelow(Self.count)) }
     kernel.commit(table.takeChanges())
   }
 
@@ -103,7 +103,7 @@ private struct PolicyScenario {
   /// Compares the kernel with the policy evaluator at one end of a connection, and returns the
   /// result.
   mutating func tryConnection() -> Bool {
-    let (client, server) = (random.below(Self.count), random.below(Self.count))
+    let (client, server) = (random.randomBelow(Self.count), random.randomBelow(Self.count))
     let (direction, family) = (pick(NetworkPolicy.Direction.allCases), table.family)
     let packet = ModelKernel.Packet(
       source: Self.address(client, family),
@@ -123,7 +123,7 @@ private struct PolicyScenario {
 
   private mutating func changeOne(_ number: Int) {
     let (namespace, name) = (number < 3 ? "x" : "y", "\(number)")
-    let (labels, isDeleted) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
+    let (labels, isDeleted) = (["colour": pick(["red", "blue"])], random.randomBool(Probability(1, in: 5)))
     switch pick(["namespace", "policy", "pod", "pod"]) {
     case "namespace":
       namespaces[namespace] = isDeleted ? nil : labels
@@ -139,7 +139,7 @@ private struct PolicyScenario {
       pods[number] = isDeleted ? nil : pod
       table.apply(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
       if number.isMultiple(of: 2) {
-        table.put(pods[number], in: namespace, from: .agent(uid: name))
+        table.setPod(pods[number], in: namespace, from: .agent(uid: name))
       }
     }
   }
@@ -162,7 +162,7 @@ private struct PolicyScenario {
   }
 
   private mutating func pick<Value>(_ values: [Value]) -> Value {
-    values[random.below(values.count)]
+    values[random.randomBelow(values.count)]
   }
 
   private mutating func randomList(_ values: [JSONValue]) -> JSONValue {

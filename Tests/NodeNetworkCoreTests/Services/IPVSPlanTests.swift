@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 @Suite struct `An IPVS plan` {
-  private static let network = NodeNetwork(
+  private static let network = NodeNetworkSettings(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12))
@@ -81,7 +81,7 @@ import Testing
     try kernel.perform(plan.synchronize([], [:], with: [frontend: odd], now: Self.start))
     #expect(kernel.matches(sound, at: frontend, isDrained: true))
     for (old, new) in [(odd, sound), (sound, odd)] {
-      let commands = plan.apply([TableChange(frontend, old: old, new: new)], now: Self.start)
+      let commands = plan.apply([ServiceTableChange(frontend, old: old, new: new)], now: Self.start)
       #expect(commands.isEmpty)
     }
   }
@@ -96,27 +96,27 @@ import Testing
     let foreign = IPVSService(.init(Self.port80(0xCB00_7101), .tcp), scheduler: "wlc")
     try kernel.perform([.addService(foreign)])
     for _ in 0..<150 {
-      var changes: [TableChange] = []
-      for frontend in Self.frontends where random.below(3) == 0 {
+      var changes: [ServiceTableChange] = []
+      for frontend in Self.frontends where random.randomBelow(3) == 0 {
         let row = VirtualService(
-          .clusterIP, backends: Self.pods.filter { _ in random.below(2) == 0 },
-          affinitySeconds: [nil, 10, 20][random.below(3)])
-        let new = random.below(5) == 0 ? nil : row
-        changes.append(TableChange(frontend, old: table[frontend], new: new))
+          .clusterIP, backends: Self.pods.filter { _ in random.randomBelow(2) == 0 },
+          affinitySeconds: [nil, 10, 20][random.randomBelow(3)])
+        let new = random.randomBelow(5) == 0 ? nil : row
+        changes.append(ServiceTableChange(frontend, old: table[frontend], new: new))
         table[frontend] = new
       }
-      if random.below(4) == 0 {
-        let drifting = kernel.services[random.below(kernel.services.count)].key
-        kernel.replace(Self.pods[0], of: drifting, weight: [nil, 0, 1, 7][random.below(4)])
-        if random.below(2) == 0 {
-          plan = IPVSPlan(Self.network, scheduler: [.rr, .mh][random.below(2)])
+      if random.randomBelow(4) == 0 {
+        let drifting = kernel.services[random.randomBelow(kernel.services.count)].key
+        kernel.replace(Self.pods[0], of: drifting, weight: [nil, 0, 1, 7][random.randomBelow(4)])
+        if random.randomBelow(2) == 0 {
+          plan = IPVSPlan(Self.network, scheduler: [.rr, .mh][random.randomBelow(2)])
         }
         try kernel.perform(
           plan.synchronize(kernel.services, kernel.destinations, with: table, now: Self.start))
       } else {
         try kernel.perform(plan.apply(changes, now: Self.start))
       }
-      if random.below(4) == 0 {
+      if random.randomBelow(4) == 0 {
         try kernel.perform(plan.finishDrains(kernel.destinations, now: Self.start))
         #expect(plan.nextDue == nil)
       }
@@ -124,7 +124,7 @@ import Testing
       let wrong = Self.frontends.filter { !kernel.matches(table[$0], at: $0, isDrained: isDrained) }
       try #require(wrong == [])
     }
-    try kernel.perform(IPVSPlan.removal(from: kernel.services))
+    try kernel.perform(IPVSPlan.removalCommands(from: kernel.services))
     #expect(kernel.services == [foreign])
   }
 
@@ -133,7 +133,7 @@ import Testing
     let key = IPVSService.Key(frontend.endpoint, .tcp)
     let rows = [old, new].map { VirtualService(.clusterIP, backends: [$0]) }
     var plan = IPVSPlan(Self.network, scheduler: .rr)
-    let swap = plan.apply([TableChange(frontend, old: rows[0], new: rows[1])], now: Self.start)
+    let swap = plan.apply([ServiceTableChange(frontend, old: rows[0], new: rows[1])], now: Self.start)
     #expect(swap == [.addDestination(key, new, weight: 1), .setDestination(key, old, weight: 0)])
 
     let services = [IPVSService(key, scheduler: "rr", flags: .spare)]
@@ -147,7 +147,7 @@ import Testing
 
   @Test func `conn_reuse_mode is enabled only on kernels where it drops no packets`() {
     let modes = ["4.19.0-27-amd64", "5.8.18", "5.9-rc1", "5.15.0-91-generic", "6.1.0\n"].map {
-      IPVSSetting.all(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
+      IPVSSetting.requiredSettings(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
     }
     #expect(modes == [0, 0, 1, 1, 1])
   }

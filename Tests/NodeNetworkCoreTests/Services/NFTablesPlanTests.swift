@@ -12,7 +12,7 @@ import Testing
 
     init(_ rows: [Frontend: VirtualService], mode: ProxyMode) {
       var plan = NFTablesPlan(network, mode: mode)
-      let elements = plan.load(rows).map { NFTChange.addElements($1, to: $0) }
+      let elements = plan.loadTable(rows).map { NFTChange.addElements($1, to: $0) }
       apply(plan.layout.creation + elements)
     }
 
@@ -38,7 +38,7 @@ import Testing
     }
   }
 
-  private static let network = NodeNetwork(
+  private static let network = NodeNetworkSettings(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12))
@@ -55,14 +55,14 @@ import Testing
   }
 
   private func randomService(_ random: inout PRNG) -> VirtualService? {
-    if random.below(3) == 0 { return nil }
+    if random.randomBelow(3) == 0 { return nil }
     var service = VirtualService(
-      [.clusterIP, .nodePort, .externalIP][random.below(3)],
-      backends: (0..<6).filter { _ in random.below(3) == 0 }.map(backend),
-      affinitySeconds: [nil, nil, 60, 10800][random.below(4)],
-      keepsClientAddress: random.below(3) == 0)
+      [.clusterIP, .nodePort, .externalIP][random.randomBelow(3)],
+      backends: (0..<6).filter { _ in random.randomBelow(3) == 0 }.map(backend),
+      affinitySeconds: [nil, nil, 60, 10800][random.randomBelow(4)],
+      keepsClientAddress: random.randomBelow(3) == 0)
     let ranges = [Self.network.clusterRange, Self.network.serviceRange]
-    if random.below(4) == 0 { service.sourceRanges = ranges.filter { _ in random.below(2) == 0 } }
+    if random.randomBelow(4) == 0 { service.sourceRanges = ranges.filter { _ in random.randomBelow(2) == 0 } }
     return service
   }
 
@@ -74,13 +74,13 @@ import Testing
       var plan = NFTablesPlan(Self.network, mode: mode)
       var table = Table(rows, mode: mode)
       for _ in 0..<25 {
-        let changes = (0..<6).filter { _ in random.below(3) == 0 }.map(frontend).map {
-          TableChange($0, old: rows[$0], new: randomService(&random))
+        let changes = (0..<6).filter { _ in random.randomBelow(3) == 0 }.map(frontend).map {
+          ServiceTableChange($0, old: rows[$0], new: randomService(&random))
         }
         for change in changes { rows[change.frontend] = change.new }
         table.apply(plan.apply(changes))
         try #require(table == Table(rows, mode: mode), "seed \(seed)")
-        if random.below(10) == 0 { _ = plan.load(rows) }
+        if random.randomBelow(10) == 0 { _ = plan.loadTable(rows) }
       }
     }
   }
@@ -91,8 +91,8 @@ import Testing
     }
     let layouts = [6, 3000].map { count in
       var plan = NFTablesPlan(Self.network, mode: .nftables)
-      _ = plan.apply((0..<count).map { TableChange(frontend($0), old: nil, new: service($0)) })
-      let steps = plan.apply([TableChange(frontend(1), old: service(1), new: service(2))])
+      _ = plan.apply((0..<count).map { ServiceTableChange(frontend($0), old: nil, new: service($0)) })
+      let steps = plan.apply([ServiceTableChange(frontend(1), old: service(1), new: service(2))])
       #expect(steps.map(\.differenceCount) == [1])
       return plan.layout
     }

@@ -21,27 +21,27 @@ import Testing
 
   private mutating func step(_ event: NetworkFollower.Event) -> [NetworkFollower.Effect] {
     var effects: [NetworkFollower.Effect] = []
-    follower.step([event], at: Moment(instant: now, wall: .init(milliseconds: 0)), into: &effects)
+    follower.step([event], at: ClockReading(instant: now, wall: .init(milliseconds: 0)), into: &effects)
     return effects
   }
 
-  private mutating func batch(after event: StoreEvent) -> NetworkBatch? {
+  private mutating func batch(after event: StoreEvent) -> NetworkChangeBatch? {
     if case .deliver(let batch) = step(.store(event)).last { batch } else { nil }
   }
 
-  private mutating func list(_ values: [KeyValue], at revision: Int64) -> NetworkBatch? {
+  private mutating func list(_ values: [KeyValue], at revision: Int64) -> NetworkChangeBatch? {
     let page = RangeResponse(header: ResponseHeader(revision: revision), kvs: values)
     return batch(after: .completed(StoreCallID(1), .range(page)))
   }
 
-  private mutating func watch(_ value: KeyValue, deleted: Bool = false) -> NetworkBatch? {
+  private mutating func watch(_ value: KeyValue, deleted: Bool = false) -> NetworkChangeBatch? {
     let event = EtcdAPI.Event(type: deleted ? .delete : .put, kv: value)
     return batch(after: .delivered(StoreWatchID(2), .events(revision: value.modRevision, [event])))
   }
 
   @Test mutating func `a relist is delivered as the equivalent changes`() {
     let first = [node("kept", "a"), node("moved", "a")]
-    #expect(list(first.map { stored($0) }, at: 5) == NetworkBatch(first, revision: 5))
+    #expect(list(first.map { stored($0) }, at: 5) == NetworkChangeBatch(first, revision: 5))
     #expect(watch(stored(node("brief", "a"), at: 6))?.changes == [node("brief", "a")])
     #expect(batch(after: .delivered(StoreWatchID(2), .compacted(oldest: 8))) == nil)
     let second = [node("kept", "a"), node("moved", "b"), node("new", "a")]
@@ -55,7 +55,7 @@ import Testing
     }
     #expect(list([drain(at: 2)], at: 5)?.wantsAcknowledgement == true)
     #expect(watch(drain(at: 6), deleted: true) == nil)
-    #expect(watch(drain(at: 7)) == NetworkBatch([], revision: 7, wantsAcknowledgement: true))
+    #expect(watch(drain(at: 7)) == NetworkChangeBatch([], revision: 7, wantsAcknowledgement: true))
   }
 
   @Test mutating func `the follower continues after a failed list and after an invalid record`() {
@@ -65,7 +65,7 @@ import Testing
     }
     now = due
     _ = step(.tick)
-    #expect(list([], at: 5) == NetworkBatch([], revision: 5))
+    #expect(list([], at: 5) == NetworkChangeBatch([], revision: 5))
     let broken = KeyValue(key: "/network/nodes/n1", modRevision: 6, value: "?")
     #expect(watch(broken)?.changes == [.node("n1", nil)])
   }

@@ -6,7 +6,7 @@ import Objects
 /// Generates random records, and computes the table of node n1 from all of them in the simplest
 /// way. There are few names, addresses and ports, so that Services often conflict on a frontend.
 struct NodeTableModel {
-  static let network = NodeNetwork(
+  static let network = NodeNetworkSettings(
     nodeAddress: hosts[0], clusterRange: IPRange(pods[0], prefixLength: 16),
     serviceRange: IPRange(clusterIPs[0], prefixLength: 16))
 
@@ -94,10 +94,10 @@ struct NodeTableModel {
   }
 
   mutating func randomChanges() -> [NetworkChange] {
-    (0...random.below(4)).map { _ in
+    (0...random.randomBelow(4)).map { _ in
       let name = ServiceName(namespace: pick(of: ["a", "b"]), name: pick(of: ["x", "y"]))
-      let isRemoval = random.chance(Ratio(1, in: 5))
-      switch random.below(5) {
+      let isRemoval = random.randomBool(Probability(1, in: 5))
+      switch random.randomBelow(5) {
       case 0:
         let node = pick(of: ["n1", "n2"])
         nodes[node] =
@@ -123,7 +123,7 @@ struct NodeTableModel {
     service.internalPolicy = pick(of: [.cluster, .local])
     service.externalPolicy = pick(of: [.cluster, .local])
     service.distribution = pick(of: [.anywhere, .sameZone, .sameNode])
-    service.isProxied = random.chance(Ratio(9, in: 10))
+    service.isProxied = random.randomBool(Probability(9, in: 10))
     service.creationSeconds = pick(of: [1, 2])
     return service
   }
@@ -146,10 +146,10 @@ struct NodeTableModel {
   }
 
   private mutating func pick<Value>(of values: [Value]) -> Value {
-    values[random.below(values.count)]
+    values[random.randomBelow(values.count)]
   }
 
   private mutating func subset<Value>(of values: [Value]) -> [Value] {
-    values.filter { _ in random.chance(Ratio(1, in: 2)) }
+    values.filter { _ in random.randomBool(Probability(1, in: 2)) }
   }
 }

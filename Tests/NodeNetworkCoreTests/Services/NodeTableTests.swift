@@ -14,7 +14,7 @@ import Testing
       "{kind: Node, metadata: {name: twin}, "
         + "status: {addresses: [{type: InternalIP, address: 192.0.2.1}]}}",
     ]
-    var table = NodeTable(node: "n1", networks: [network])
+    var table = NodeServiceTable(node: "n1", networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
     let text = (objects + nodes).joined(separator: "\n---\n")
     _ = table.apply(try TableFile.records(in: Bytes(text)))
@@ -113,10 +113,10 @@ import Testing
   }
 
   @Test func `a frontend forwards only to endpoints of its own IP family`() throws {
-    let second = try NodeNetwork(
+    let second = try NodeNetworkSettings(
       nodeAddress: #require(IPAddress("fd00::1")), clusterRange: #require(IPRange("fd01::/56")),
       serviceRange: #require(IPRange("fd02::/112")))
-    var table = NodeTable(node: "n1", networks: [network, second])
+    var table = NodeServiceTable(node: "n1", networks: [network, second])
     _ = table.setHostAddresses([network.nodeAddress, second.nodeAddress])
     let objects = [
       service(ports: "{port: 80, nodePort: 30080}", spec: "clusterIPs: [10.96.0.5, 'fd02::5']"),
@@ -136,7 +136,7 @@ import Testing
   {
     for seed in 1...30 as ClosedRange<UInt64> {
       var model = NodeTableModel(seed: seed)
-      var table = NodeTable(node: "n1", networks: [network])
+      var table = NodeServiceTable(node: "n1", networks: [network])
       var kernel: [Frontend: VirtualService] = [:]
       for step in 0..<100 {
         let changes =

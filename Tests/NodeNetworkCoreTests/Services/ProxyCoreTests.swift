@@ -20,11 +20,11 @@ import Testing
   }
 
   private let frontend = Frontend(Self.endpoint("10.96.0.20", 53), .udp)
-  private let done = ProxyCore.Event.written(KernelOutcome())
+  private let done = ProxyCore.Event.written(KernelUpdateResult())
   private let writeFailed = ProxyCore.Event.writeFailed(reason: "no memory")
 
   init() {
-    let network = NodeNetwork(
+    let network = NodeNetworkSettings(
       nodeAddress: Self.address("192.0.2.1"),
       clusterRange: IPRange(Self.address("10.244.0.0"), prefixLength: 16),
       serviceRange: IPRange(Self.address("10.96.0.0"), prefixLength: 16))
@@ -56,14 +56,14 @@ import Testing
       .service(name, ServiceRecord(clusterIPs: [frontend.endpoint.address], ports: ports)),
       .endpoints(name, slice: "a", EndpointsRecord(ports: ports, endpoints: endpoints)),
     ]
-    return .batch(NetworkBatch(changes, revision: revision, wantsAcknowledgement: drains))
+    return .batch(NetworkChangeBatch(changes, revision: revision, wantsAcknowledgement: drains))
   }
 
   @discardableResult
   private mutating func step(_ events: ProxyCore.Event..., after delay: Duration = .zero) -> Step {
     now = now + delay
     var effects: [ProxyCore.Effect] = []
-    core.step(events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    core.step(events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     return effects.reduce(into: Step()) { step, effect in
       switch effect {
       case .write(let update): step.update = update
@@ -90,7 +90,7 @@ import Testing
     let first = step(batch(2, at: 7))
     #expect(first.update?.services == .synchronize([frontend: row(2)]))
     #expect(first.call == nil && core.notReadyReason != nil)
-    var outcome = KernelOutcome()
+    var outcome = KernelUpdateResult()
     outcome.differences = 30
     let afterWrite = step(.written(outcome))
     #expect(afterWrite.appliedRevision == 7 && afterWrite.call != nil)
@@ -106,20 +106,20 @@ import Testing
     #expect(
       afterWrite.appliedRevision == nil && afterWrite.call == nil && core.notReadyReason == nil)
     let listed = step(batch(3, at: 7))
-    #expect(listed.update?.services == .apply([TableChange(frontend, old: row(2), new: row(3))]))
+    #expect(listed.update?.services == .apply([ServiceTableChange(frontend, old: row(2), new: row(3))]))
     #expect(listed.call != nil && step(done).appliedRevision == 7)
   }
 
   @Test mutating func `a change is written immediately, and changes during a write are merged`() {
     start()
     let grown = step(batch(2, 3, at: 2)).update
-    #expect(grown?.services == .apply([TableChange(frontend, old: row(2), new: row(2, 3))]))
+    #expect(grown?.services == .apply([ServiceTableChange(frontend, old: row(2), new: row(2, 3))]))
     #expect(grown?.nodes == nil && grown?.staleFlows == nil)
     #expect(step(batch(3, at: 3, drains: true), batch(3, 4, at: 4)).update == nil)
     let merged = step(done).update
-    #expect(merged?.services == .apply([TableChange(frontend, old: row(2, 3), new: row(3, 4))]))
+    #expect(merged?.services == .apply([ServiceTableChange(frontend, old: row(2, 3), new: row(3, 4))]))
     #expect(merged?.staleFlows != nil && core.report.acknowledged == 0)
-    let node = NetworkBatch([.node("n2", NodeRecord())], revision: 5)
+    let node = NetworkChangeBatch([.node("n2", NodeRecord())], revision: 5)
     #expect(step(done, .batch(node)).update?.nodes == ["n2": NodeRecord()])
     #expect(step(done).appliedRevision == 5)
     #expect(core.report.acknowledged == 4)
@@ -160,7 +160,7 @@ import Testing
     #expect(start().delay == .seconds(10))
     step(batch(3, at: 2), after: .seconds(10))
     #expect(step(done).update?.services == .check([frontend: row(3)]))
-    var outcome = KernelOutcome()
+    var outcome = KernelUpdateResult()
     outcome.differences = 2
     outcome.drainDue = now + .seconds(1)
     #expect(step(.written(outcome)).delay == .seconds(1))

@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Testing
 
 @Suite struct `A reporter with a lease` {
-  private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
+  private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.storeKey("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)
   private let done = StoreResult.txn(TxnResponse(succeeded: true))

@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 @Suite struct `A route plan` {
-  private let network = NodeNetwork(
+  private let network = NodeNetworkSettings(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 16))
@@ -19,7 +19,7 @@ import Testing
       return NodeRecord(
         addresses: parts.compactMap { IPAddress($0) }, podRanges: parts.compactMap { IPRange($0) })
     }
-    let host = RoutePlan.Host(
+    let host = RoutePlan.HostState(
       entries: first?.additions.map(\.entry) ?? [], addresses: [network.nodeAddress],
       tunnelIndex: tunnel, overlay: tunnel == nil ? .hostRoutes : .vxlan)
     return RoutePlan(network, mode: .ipvs, nodes: records, host: host)
@@ -64,7 +64,7 @@ import Testing
       ),
     ]
     for row in table {
-      let ranges = RangePlan(
+      let ranges = ClusterIPRanges(
         pods: network.clusterRange, services: network.serviceRange, nodes: IPRange(row.nodes))
       let conflict = ranges.overlapError(hostNetworks: [row.host].compactMap { IPRange($0) })
       #expect(conflict == row.objection)

@@ -11,7 +11,7 @@ import Testing
       defer { last += UInt128(count) }
       return Set((0..<UInt128(count)).map { IPEndpoint(IPAddress(.v4, bits: last + $0), port: 80) })
     }
-    let weights = try #require(TrafficWeights(text)).spread(over: groups)
+    let weights = try #require(TrafficWeights(text)).endpointWeights(over: groups)
     #expect(weights.values.allSatisfy { (1...256).contains($0) })
     let total = Double(weights.values.reduce(0, +))
     return groups.mapValues { Double(100 * $0.compactMap { weights[$0] }.reduce(0, +)) / total }
@@ -20,7 +20,7 @@ import Testing
   @Test func `integer percentages are exact, regardless of the number of pods`() throws {
     var random = PRNG(seed: 1)
     for weight in 0...100 {
-      let counts: [String?: Int] = ["a": 1 + random.below(300), "b": 1 + random.below(10)]
+      let counts: [String?: Int] = ["a": 1 + random.randomBelow(300), "b": 1 + random.randomBelow(10)]
       let found = try shares("track: a=\(100 - weight), b=\(weight)", counts)
       #expect(found == ["a": Double(100 - weight), "b": Double(weight)])
     }

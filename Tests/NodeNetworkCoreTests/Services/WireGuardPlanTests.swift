@@ -4,7 +4,7 @@ import NodeNetworkCore
 import Testing
 
 @Suite struct `WireGuard peers` {
-  private let network = NodeNetwork(
+  private let network = NodeNetworkSettings(
     nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
     clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
     serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 16))
@@ -21,7 +21,7 @@ import Testing
         addresses: [IPAddress("192.0.2.\(number)")].compactMap(\.self),
         podRanges: [IPRange("10.244.\(number).0/24")].compactMap(\.self))
     }
-    let host = RoutePlan.Host(
+    let host = RoutePlan.HostState(
       entries: [], addresses: [network.nodeAddress], tunnelIndex: 7, overlay: .wireguard)
     let routes = RoutePlan(network, mode: .nftables, nodes: nodes, host: host)
     return WireGuardPlan(peers: routes.peers, keys: keys, device: device)
@@ -46,7 +46,7 @@ import Testing
 
   @Test func `a new key replaces the old peer`() throws {
     let ranges = ["10.244.3.0/24", "192.0.2.3/32"].compactMap { IPRange($0) }
-    let expected: [WireGuardPlan.Change] = [
+    let expected: [WireGuardPlan.PeerChange] = [
       .remove(try key(3)),
       .set(try key(4), endpoint: IPv4Address(bits: 0xC000_0203), allowedIPs: ranges),
     ]

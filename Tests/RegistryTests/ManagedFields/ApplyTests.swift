@@ -55,7 +55,7 @@ struct AppliedObject {
       by: name.map { FieldManager(name: $0, operation: .update, apiVersion: kind.apiVersion) })
   }
 
-  private mutating func write(_ intent: Intent, by manager: FieldManager?) throws {
+  private mutating func write(_ intent: WriteIntent, by manager: FieldManager?) throws {
     history.context.manager = manager
     let transaction = try history.commit(intent)
     if let key = transaction.writes.first?.key { stored = history.view[key] }
@@ -160,7 +160,7 @@ struct AppliedObject {
   @Test func `multiple conflicts are reported by manager`() throws {
     var object = AppliedObject(.configMap)
     try object.apply(configMap(["a": "1", "b": "1"]), by: "m1")
-    try object.update(by: "editor") { $0.edit("data") { $0["c"] = "1" } }
+    try object.update(by: "editor") { $0.editMember("data") { $0["c"] = "1" } }
     let failure = applyFailure {
       try object.apply(configMap(["a": "2", "b": "2", "c": "2"]), by: "m2")
     }
@@ -180,7 +180,7 @@ struct AppliedObject {
     let deployment = try Self.deployment(replicas: 1)
     try object.apply(deployment, by: "kubectl")
     try object.update(by: "kubectl", subresource: "scale") {
-      $0.edit("spec") { $0["replicas"] = 4 }
+      $0.editMember("spec") { $0["replicas"] = 4 }
     }
     #expect(object.fields(of: "kubectl", subresource: "scale") == #"{"f:spec":{"f:replicas":{}}}"#)
     let failure = applyFailure { try object.apply(deployment, by: "kubectl") }
@@ -225,7 +225,7 @@ struct AppliedObject {
     var object = AppliedObject(.deployment)
     try object.apply(try Self.deployment(replicas: 3))
     try object.update(by: "autoscaler", subresource: "scale") {
-      $0.edit("spec") { $0["replicas"] = 5 }
+      $0.editMember("spec") { $0["replicas"] = 5 }
     }
     try object.apply(try Self.deployment(replicas: nil))
     #expect(object.json["spec"]?["replicas"] == 5)
@@ -273,7 +273,7 @@ struct AppliedObject {
   @Test func `the first apply adds managedFields to an object that has none`() throws {
     var object = AppliedObject(.configMap)
     try object.create(configMap(["a": "1", "b": "1"]), by: nil)
-    try object.update { $0.edit("data") { $0["c"] = "1" } }
+    try object.update { $0.editMember("data") { $0["c"] = "1" } }
     #expect(object.entries.isEmpty)
     let failure = applyFailure { try object.apply(configMap(["a": "2"])) }
     #expect(
@@ -315,7 +315,7 @@ struct AppliedObject {
         "metadata.annotations",
         ["kubectl.kubernetes.io/last-applied-configuration": .string(manifest.text() + "\n")]),
       by: "kubectl-client-side-apply")
-    try object.update(by: "editor") { $0.edit("data") { $0["a"] = "9" } }
+    try object.update(by: "editor") { $0.editMember("data") { $0["a"] = "9" } }
     #expect(
       applyFailure { try object.apply(configMap(["a": "2"]), by: "kubectl") }?.message
         == #"Apply failed with 1 conflict: conflict with "editor" using v1: .data.a"#)
@@ -378,11 +378,11 @@ struct AppliedObject {
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1", "b": "1"]], by: "one")
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:a":{},"f:b":{}}}"#)
     object.advanceTime(seconds: 5)
-    try object.update(by: "two") { $0.edit("data") { $0["a"] = "2" } }
+    try object.update(by: "two") { $0.editMember("data") { $0["a"] = "2" } }
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:b":{}}}"#)
     #expect(object.fields(of: "two") == #"{"f:data":{"f:a":{}}}"#)
     #expect(object.entries.map { $0["time"] } == ["2023-11-14T22:13:20Z", "2023-11-14T22:13:25Z"])
-    try object.update(by: "two") { $0.edit("data") { $0["b"] = nil } }
+    try object.update(by: "two") { $0.editMember("data") { $0["b"] = nil } }
     #expect(object.fields(of: "one") == #"{"f:data":{}}"#)
   }
 
@@ -436,7 +436,7 @@ struct AppliedObject {
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1"]], by: "one")
     #expect(object.entries.count == 1)
-    try object.update { $0.edit("metadata") { $0["managedFields"] = [[:]] } }
+    try object.update { $0.editMember("metadata") { $0["managedFields"] = [[:]] } }
     #expect(object.json["metadata"]?["managedFields"] == nil)
     try object.update { $0["data"] = ["a": "2"] }
     #expect(object.entries.isEmpty)
@@ -454,7 +454,7 @@ struct AppliedObject {
     let before = object.entries
     let list = try JSONValue(text)
     do {
-      try object.update { $0.edit("metadata") { $0["managedFields"] = list } }
+      try object.update { $0.editMember("metadata") { $0["managedFields"] = list } }
     } catch let error as Rejection {
       // Only values that cannot be decoded cause an error.
       #expect(error.code == 400)
@@ -470,7 +470,7 @@ struct AppliedObject {
       by: "kubectl-client-side-apply")
     // kubectl writes this when it migrates to server-side apply.
     try object.update(by: "kubectl") {
-      $0.edit("metadata") { meta in
+      $0.editMember("metadata") { meta in
         var entry = meta["managedFields"]?[0]?.members ?? JSONObject()
         entry["manager"] = "kubectl"
         entry["operation"] = "Apply"
@@ -495,7 +495,7 @@ struct AppliedObject {
     for number in 0..<12 {
       object.advanceTime(seconds: 1)
       try object.update(by: number < 10 ? "m0\(number)" : "m\(number)") {
-        $0.edit("data") { $0["k\(number)"] = "1" }
+        $0.editMember("data") { $0["k\(number)"] = "1" }
       }
     }
     #expect(object.entries.count == 10)

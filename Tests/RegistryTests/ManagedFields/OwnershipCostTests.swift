@@ -62,8 +62,8 @@ import Testing
         ]
       }
       var object = serviceAccount(names)
-      object.edit("metadata") { $0["managedFields"] = .array(entries) }
-      ManagedFields.record(manager, from: nil, to: &object, of: .serviceAccount, at: Self.now)
+      object.editMember("metadata") { $0["managedFields"] = .array(entries) }
+      ManagedFields.recordWrite(manager, from: nil, to: &object, of: .serviceAccount, at: Self.now)
       #expect(object["metadata"]?["managedFields"]?.array?.count == 10)
     }
     #expect(ratio <= 15)

@@ -53,22 +53,22 @@ private struct OwnershipModel {
     #expect(try applyValues(&object, model.values, "base", false) == [])
     for step in 0..<30 {
       let keys = ["a", "b", "c", "d"]
-      let key = keys[random.below(4)]
-      let value = "\(random.below(3))"
-      if random.chance(Ratio(3, in: 5)) {
+      let key = keys[random.randomBelow(4)]
+      let value = "\(random.randomBelow(3))"
+      if random.randomBool(Probability(3, in: 5)) {
         var desired: [String: String] = [:]
-        for key in keys where random.chance(Ratio(1, in: 2)) { desired[key] = "\(random.below(3))" }
-        let name = "m\(random.below(3))"
-        let force = random.chance(Ratio(1, in: 3))
+        for key in keys where random.randomBool(Probability(1, in: 2)) { desired[key] = "\(random.randomBelow(3))" }
+        let name = "m\(random.randomBelow(3))"
+        let force = random.randomBool(Probability(1, in: 3))
         let expected = model.apply(by: name, desired, force: force)
         #expect(
           try applyValues(&object, desired, name, force) == expected, "seed \(seed) step \(step)")
       } else {
-        let isRemoval = random.chance(Ratio(1, in: 3))
-        let name = "u\(random.below(2))"
+        let isRemoval = random.randomBool(Probability(1, in: 3))
+        let name = "u\(random.randomBelow(2))"
         model.update(by: name, key, isRemoval ? nil : value)
         try object.update(by: name) {
-          $0.edit("data") { $0[key] = isRemoval ? Optional.none : .string(value) }
+          $0.editMember("data") { $0[key] = isRemoval ? Optional.none : .string(value) }
         }
       }
       try compare(object, model, "seed \(seed) step \(step)")

@@ -17,7 +17,7 @@ func yaml(_ text: String) throws -> JSONObject {
   private func check(_ schema: StructuralSchema, _ new: String, replacing old: String? = nil) throws
     -> [String]
   {
-    let (errors, warnings) = schema.check(try yaml(new), replacing: try old.map(yaml))
+    let (errors, warnings) = schema.validate(try yaml(new), replacing: try old.map(yaml))
     return errors.map(\.description) + warnings.map { "warning: \($0)" }
   }
 
@@ -124,7 +124,7 @@ func yaml(_ text: String) throws -> JSONObject {
   @Test func `the status subresource validates only the status`() throws {
     let schema = try schema(
       "{spec: {type: string}, status: {type: object, properties: {x: {type: string}}}}")
-    let errors = schema.check(
+    let errors = schema.validate(
       try yaml("{spec: 1, status: {x: 1}}"), replacing: JSONObject(), statusOnly: true
     ).errors
     #expect(errors.map(\.path) == ["status.x"])
@@ -140,7 +140,7 @@ func yaml(_ text: String) throws -> JSONObject {
     let object = try yaml("{a: {x: 1}, b: t, c: 1, d: [1, 1]}")
     #expect(try schema.pruned(object).unknownFields == ["a.x"])
     #expect(schema.defaulted(object) == object)
-    let errors = schema.check(object, replacing: nil).errors
+    let errors = schema.validate(object, replacing: nil).errors
     #expect(errors.map(\.path) == ["b", "c", "d[1]", "c", "c", "d"])
   }
 
@@ -181,7 +181,7 @@ func yaml(_ text: String) throws -> JSONObject {
   ])
   func `a path selects its first matching value`(path: String, found: String?) throws {
     var budget = 1000
-    #expect(try #require(JSONPath(path)).first(in: object, budget: &budget)?.text() == found)
+    #expect(try #require(JSONPath(path)).firstMatch(in: object, budget: &budget)?.text() == found)
   }
 
   @Test(arguments: [".a[", ".a[x]", ".a[::0]", ".a[?(@.b==)]", ".a['b]", ".a}"])
@@ -191,6 +191,6 @@ func yaml(_ text: String) throws -> JSONObject {
     let deep = (0..<100).reduce(JSONValue.null) { inner, _ in ["a": inner] }
     let path = try #require(JSONPath(String(repeating: "..a", count: 20) + ".b"))
     var budget = 1_000_000
-    #expect(path.first(in: deep, budget: &budget) == nil && budget <= 0)
+    #expect(path.firstMatch(in: deep, budget: &budget) == nil && budget <= 0)
   }
 }

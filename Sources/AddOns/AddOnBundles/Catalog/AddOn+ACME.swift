@@ -14,14 +14,14 @@ extension AddOn {
         format: .init(description: "an https:// URL") { $0.hasPrefix(bytes: "https://") }),
       AddOnSetting(
         name: "email", defaultValue: "none", help: "contact address of the ACME account",
-        format: AddOnSetting.Format(description: "an email address") {
+        format: AddOnSetting.ValueFormat(description: "an email address") {
           $0.split(byte: "@").count == 2
-        }.or("none")),
+        }.alsoAccepting("none")),
       AddOnSetting(
         name: "ca-file", defaultValue: "none",
         help: "CA certificates that verify a private ACME server",
-        format: AddOnSetting.Format(description: "an absolute path") { $0.hasPrefix(bytes: "/") }
-          .or("none")),
+        format: AddOnSetting.ValueFormat(description: "an absolute path") { $0.hasPrefix(bytes: "/") }
+          .alsoAccepting("none")),
     ]
   ) { context in
     let account = ACMENames.account
@@ -36,9 +36,9 @@ extension AddOn {
     }
     return AddOnBundle(
       objects: [
-        ObjectAddress("v1", "Namespace", name: account.namespace).object(),
-        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name).object(),
-      ] + RBAC.grant(of: "acme", rules),
+        ObjectAddress("v1", "Namespace", name: account.namespace).makeObject(),
+        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name).makeObject(),
+      ] + RBAC.roleAndBinding(of: "acme", rules),
       process: AddOnProcess(
         arguments: ["acme", "--kubeconfig", context.kubeconfig, "--acme-server", context["server"]]
           + options),

@@ -14,7 +14,7 @@ extension AddOn {
       group: GatewayAPI.group)
     return AddOnBundle(
       objects: GatewayKinds.definitions + [
-        gatewayClass.object(["spec": ["controllerName": .string(GatewayAPI.controller)]])
+        gatewayClass.makeObject(["spec": ["controllerName": .string(GatewayAPI.controller)]])
       ] + roles,
       hints: ["Install haproxy on the nodes, and create a Gateway:  keelson help gateway-api"])
   }

@@ -16,20 +16,20 @@ extension AddOn {
   ) { MarathonBundle(context: $0).bundle }
 }
 
-private struct MarathonBundle: SchemaParts {
+private struct MarathonBundle: OpenAPISchemaBuilding {
   let context: AddOnContext
 
   private let namespace = "marathon"
 
   var bundle: AddOnBundle {
-    let server = AddOnServerParts(addOn: "marathon", context: context)
+    let server = AddOnServerBundleParts(addOn: "marathon", context: context)
     let objects = [
-      [ObjectAddress("v1", "Namespace", name: namespace).object(), Self.deployment.definition],
-      server.objects, RBAC.grant(of: "marathon", in: namespace, processRules),
-      RBAC.account("viewer", in: namespace, [deployments(["get", "list", "watch"])]),
-      RBAC.account(
+      [ObjectAddress("v1", "Namespace", name: namespace).makeObject(), Self.deployment.definition],
+      server.objects, RBAC.roleAndBinding(of: "marathon", in: namespace, processRules),
+      RBAC.serviceAccountWithRole("viewer", in: namespace, [deploymentsRule(["get", "list", "watch"])]),
+      RBAC.serviceAccountWithRole(
         "operator", in: namespace,
-        [deployments(["get", "list", "watch", "create"]), RBAC.rule("", ["pods"], ["create"])]),
+        [deploymentsRule(["get", "list", "watch", "create"]), RBAC.rule("", ["pods"], ["create"])]),
     ]
     return AddOnBundle(
       objects: objects.flatMap(\.self),
@@ -47,25 +47,25 @@ private struct MarathonBundle: SchemaParts {
   private static var deployment: CustomKind {
     let spec: JSONValue = [
       "version": text, "user": text, "address": text, "method": text, "path": text,
-      "apps": list(of: object(["id": text, "taskVersion": text, "definition": openObject()])),
-      "groups": list(of: object(["id": text, "dependencies": list(of: text)])),
-      "steps": list(of: object(["actions": list(of: object(["action": text, "app": text]))])),
-      "cancels": list(of: text), "kills": list(of: text),
+      "apps": listSchema(of: objectSchema(["id": text, "taskVersion": text, "definition": openObjectSchema()])),
+      "groups": listSchema(of: objectSchema(["id": text, "dependencies": listSchema(of: text)])),
+      "steps": listSchema(of: objectSchema(["actions": listSchema(of: objectSchema(["action": text, "app": text]))])),
+      "cancels": listSchema(of: text), "kills": listSchema(of: text),
     ]
     let columns: JSONValue = [
-      column("Version", ".spec.version"), column("Phase", ".status.phase"),
-      column("Method", ".spec.method"), column("Path", ".spec.path"), column("User", ".spec.user"),
+      printerColumn("Version", ".spec.version"), printerColumn("Phase", ".status.phase"),
+      printerColumn("Method", ".spec.method"), printerColumn("Path", ".spec.path"), printerColumn("User", ".spec.user"),
     ]
     return CustomKind(
-      kind: "MarathonDeployment", spec: object(spec, required: ["version"]),
-      status: object(["phase": text, "stepsDone": integer]),
+      kind: "MarathonDeployment", spec: objectSchema(spec, required: ["version"]),
+      status: objectSchema(["phase": text, "stepsDone": integer]),
       extraFields: ["additionalPrinterColumns": columns])
   }
 
   private var processRules: JSONValue {
     let manageVerbs: JSONValue = ["list", "watch", "create", "patch", "delete"]
     return [
-      deployments(["list", "watch", "create", "delete"]),
+      deploymentsRule(["list", "watch", "create", "delete"]),
       RBAC.rule("keelson.dev", ["marathondeployments/status"], ["update"]),
       RBAC.rule("apps", ["deployments"], manageVerbs),
       RBAC.rule("", ["services", "persistentvolumeclaims"], manageVerbs),
@@ -73,7 +73,7 @@ private struct MarathonBundle: SchemaParts {
     ]
   }
 
-  private func deployments(_ verbs: JSONValue) -> JSONValue {
+  private func deploymentsRule(_ verbs: JSONValue) -> JSONValue {
     RBAC.rule("keelson.dev", ["marathondeployments"], verbs)
   }
 }

@@ -21,7 +21,7 @@ extension AddOn {
         format: .seriesCount),
       AddOnSetting(
         name: "external-url", defaultValue: "auto", help: "base URL for the links in alerts",
-        format: .url.or("auto")),
+        format: .url.alsoAccepting("auto")),
       AddOnSetting(
         name: "authentication", defaultValue: "none",
         help: "token requires credentials for queries from pods and hosts",
@@ -31,7 +31,7 @@ extension AddOn {
   ) { MonitoringBundle(context: $0).bundle }
 }
 
-extension AddOnSetting.Format {
+extension AddOnSetting.ValueFormat {
   fileprivate static let interval = Self(description: "a duration from 1s to 24h, such as 30s") {
     guard let time = Duration(goText: $0) else { return false }
     return time >= .seconds(1) && time <= .seconds(86_400)
@@ -58,9 +58,9 @@ private struct MonitoringBundle {
       "Grafana data source:   http://prometheus.\(namespace):9090"
     }
     return AddOnBundle(
-      objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
+      objects: [ObjectAddress("v1", "Namespace", name: namespace).makeObject()]
         + MonitoringKinds.definitions + roles + service + proxyCredentials + [
-          ClusterAlerts.object(in: namespace)
+          ClusterAlerts.prometheusRule(in: namespace)
         ],
       process: AddOnProcess(
         arguments: arguments, healthPath: proxyPath + "/-/ready", needsStoreCertificate: true),
@@ -100,15 +100,15 @@ private struct MonitoringBundle {
       "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
     let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
     return [
-      service.object(["spec": ["ports": [["name": "web", "port": 9090]]]]),
-      proxyConfigMap.object(["data": ["web": .string(address)]]),
-    ] + (context.hostAddress.map { [endpoints(at: $0)] } ?? [])
+      service.makeObject(["spec": ["ports": [["name": "web", "port": 9090]]]]),
+      proxyConfigMap.makeObject(["data": ["web": .string(address)]]),
+    ] + (context.hostAddress.map { [endpointSlice(at: $0)] } ?? [])
   }
 
-  private func endpoints(at host: String) -> JSONValue {
+  private func endpointSlice(at host: String) -> JSONValue {
     let slice = ObjectAddress(
       "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "prometheus")
-    return slice.object([
+    return slice.makeObject([
       "metadata": ["labels": ["kubernetes.io/service-name": "prometheus"]], "addressType": "IPv4",
       "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
       "ports": [["name": "web", "port": .number(JSONNumber(Int64(context.port)))]],
@@ -124,15 +124,15 @@ private struct MonitoringBundle {
     guard requiresToken else { return [] }
     let name = "monitoring-proxy"
     return [
-      ObjectAddress("v1", "ServiceAccount", namespace: "kube-system", name: name).object(),
+      ObjectAddress("v1", "ServiceAccount", namespace: "kube-system", name: name).makeObject(),
       ObjectAddress(
         "v1", "Secret", namespace: "kube-system", name: "host-service.\(namespace).prometheus"
-      ).object([
+      ).makeObject([
         "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
         "type": "kubernetes.io/service-account-token",
       ]),
       ObjectAddress("rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: name)
-        .object([
+        .makeObject([
           "roleRef": [
             "apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "metrics-reader",
           ],
@@ -153,9 +153,9 @@ private struct MonitoringBundle {
     let group: JSONValue = "rbac.authorization.k8s.io"
     let autoscaler = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: "autoscaler")
-    return RBAC.grant(of: "monitoring", rules) + [
-      reader.object(["rules": [readRule]]),
-      autoscaler.object([
+    return RBAC.roleAndBinding(of: "monitoring", rules) + [
+      reader.makeObject(["rules": [readRule]]),
+      autoscaler.makeObject([
         "roleRef": ["apiGroup": group, "kind": "Role", "name": "metrics-reader"],
         "subjects": [
           ["apiGroup": group, "kind": "User", "name": "system:kube-controller-manager"]

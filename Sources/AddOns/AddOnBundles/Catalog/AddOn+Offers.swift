@@ -26,11 +26,11 @@ private struct OffersBundle {
   ]
 
   var bundle: AddOnBundle {
-    let server = AddOnServerParts(addOn: "offers", context: context)
+    let server = AddOnServerBundleParts(addOn: "offers", context: context)
     let namespaces = [systemNamespace, taskNamespace].map {
-      ObjectAddress("v1", "Namespace", name: $0).object()
+      ObjectAddress("v1", "Namespace", name: $0).makeObject()
     }
-    let account = RBAC.account("framework", in: taskNamespace, [podRule])
+    let account = RBAC.serviceAccountWithRole("framework", in: taskNamespace, [podRule])
     return AddOnBundle(
       objects: namespaces + priorityClasses + server.objects + rbacObjects + account,
       process: AddOnProcess(
@@ -53,7 +53,7 @@ private struct OffersBundle {
     ]
     return classes.map { name, value in
       ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: name)
-        .object(["value": value, "preemptionPolicy": "Never"])
+        .makeObject(["value": value, "preemptionPolicy": "Never"])
     }
   }
 
@@ -65,8 +65,8 @@ private struct OffersBundle {
       "apiGroups": [""], "resources": ["configmaps"],
       "verbs": ["list", "watch", "create", "patch", "delete"],
     ]
-    return RBAC.grant(of: "offers", [readRule])
-      + RBAC.grant(of: "offers", in: systemNamespace, [podRule, configMapRule])
-      + RBAC.grant(of: "offers", in: taskNamespace, [podRule])
+    return RBAC.roleAndBinding(of: "offers", [readRule])
+      + RBAC.roleAndBinding(of: "offers", in: systemNamespace, [podRule, configMapRule])
+      + RBAC.roleAndBinding(of: "offers", in: taskNamespace, [podRule])
   }
 }

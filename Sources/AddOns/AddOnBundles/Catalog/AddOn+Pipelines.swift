@@ -9,24 +9,24 @@ extension AddOn {
     settings: [
       AddOnSetting(
         name: "mirror", defaultValue: "none",
-        help: "URL of a Docker Hub mirror from which builds pull images", format: .mirror.or("none")
+        help: "URL of a Docker Hub mirror from which builds pull images", format: .mirror.alsoAccepting("none")
       )
     ],
     packedPrograms: [
-      PackedProgram(name: "busybox", package: "busybox-static"),
-      PackedProgram(name: "buildah", package: "buildah"),
-      PackedProgram(name: "curl", package: "curl"),
-      PackedProgram(name: "ssh", package: "openssh-client"),
-      PackedProgram(name: "git", package: "git"),
-      PackedProgram(name: "/usr/lib/git-core/git-remote-http", package: "git"),
-      PackedProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
+      PackagedHostProgram(name: "busybox", package: "busybox-static"),
+      PackagedHostProgram(name: "buildah", package: "buildah"),
+      PackagedHostProgram(name: "curl", package: "curl"),
+      PackagedHostProgram(name: "ssh", package: "openssh-client"),
+      PackagedHostProgram(name: "git", package: "git"),
+      PackagedHostProgram(name: "/usr/lib/git-core/git-remote-http", package: "git"),
+      PackagedHostProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
     ],
     preferredPort: 5443, prerequisites: [.registry],
-    cleanup: .deleting(FollowedCollection("batch/v1", "Job", label: Toolbox.label))
+    cleanup: .deleting(FollowedCollection("batch/v1", "Job", label: BuildToolsImage.label))
   ) { PipelinesBundle(context: $0).bundle }
 }
 
-extension AddOnSetting.Format {
+extension AddOnSetting.ValueFormat {
   fileprivate static let mirror = Self(description: "a URL such as https://mirror.example") { url in
     ["https://", "http://"].contains { url.hasPrefix($0) && url != $0 }
       && url.allSatisfy { $0.isLetter || $0.isNumber || ":/.-_".contains($0) }
@@ -36,9 +36,9 @@ extension AddOnSetting.Format {
 private struct PipelinesBundle {
   let context: AddOnContext
 
-  private let namespace = Toolbox.namespace
+  private let namespace = BuildToolsImage.namespace
   private let service = ObjectAddress(
-    "v1", "Service", namespace: Toolbox.namespace, name: "gateway")
+    "v1", "Service", namespace: BuildToolsImage.namespace, name: "gateway")
   private var host: String { context.hostAddress ?? "127.0.0.1" }
 
   var bundle: AddOnBundle {
@@ -47,9 +47,9 @@ private struct PipelinesBundle {
       "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateDirectory,
     ]
     return AddOnBundle(
-      objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
+      objects: [ObjectAddress("v1", "Namespace", name: namespace).makeObject()]
         + PipelineKinds.definitions + processRBAC + userRBAC + gateway + [toolbox.configMap],
-      process: AddOnProcess(arguments: arguments), serverNames: [Toolbox.gateway],
+      process: AddOnProcess(arguments: arguments), serverNames: [BuildToolsImage.gateway],
       service: (service, 443),
       hints: [
         "Build and run a Dockerfile:  keelson app new DIR",
@@ -57,9 +57,9 @@ private struct PipelinesBundle {
       ])
   }
 
-  private var toolbox: Toolbox {
+  private var toolbox: BuildToolsImage {
     let mirror = context["mirror"]
-    return Toolbox(
+    return BuildToolsImage(
       image: context.image.name, nodes: context.nodes, mirror: mirror == "none" ? nil : mirror,
       program: context.image.keelson)
   }
@@ -68,8 +68,8 @@ private struct PipelinesBundle {
     let slice = ObjectAddress(
       "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "gateway")
     return [
-      service.object(["spec": ["ports": [["name": "https", "port": 443]]]]),
-      slice.object([
+      service.makeObject(["spec": ["ports": [["name": "https", "port": 443]]]]),
+      slice.makeObject([
         "metadata": ["labels": ["kubernetes.io/service-name": "gateway"]], "addressType": "IPv4",
         "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
         "ports": [["name": "https", "port": .integer(Int64(context.port))]],
@@ -96,8 +96,8 @@ private struct PipelinesBundle {
     let secretRule = RBAC.rule("", ["secrets"], ["get"]).merging([
       "resourceNames": [.string(secret.name)]
     ])
-    return RBAC.grant(of: "pipelines", clusterRules)
-      + RBAC.grant(of: "pipelines", in: secret.namespace, [secretRule])
+    return RBAC.roleAndBinding(of: "pipelines", clusterRules)
+      + RBAC.roleAndBinding(of: "pipelines", in: secret.namespace, [secretRule])
   }
 
   /// Extends the roles `view` and `edit` to the new kinds, and lets all users read the toolbox
@@ -106,6 +106,6 @@ private struct PipelinesBundle {
     let readRule = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
     let allUsers: JSONValue = ["kind": "Group", "name": "system:authenticated"]
     return RBAC.userRoles(of: "pipelines", ["pipelines", "releases"])
-      + RBAC.role("toolbox", in: namespace, [readRule], for: allUsers)
+      + RBAC.roleAndBinding("toolbox", in: namespace, [readRule], for: allUsers)
   }
 }

@@ -15,29 +15,29 @@ extension AddOn {
       AddOnSetting(
         name: "collect-every", defaultValue: "1h",
         help: "interval between garbage collections of unused image data",
-        format: .duration.or("never")),
+        format: .duration.alsoAccepting("never")),
       AddOnSetting(
         name: "keep-untagged", defaultValue: "forever",
         help: "how long an untagged image is retained after its last use",
-        format: .duration.or("forever")),
+        format: .duration.alsoAccepting("forever")),
       AddOnSetting(
         name: "push-window", defaultValue: "6h",
         help: "how long uploaded blobs are retained if no manifest refers to them",
         format: .duration),
     ],
     packedPrograms: [
-      PackedProgram(name: "docker-registry", package: "docker-registry"),
-      PackedProgram(name: "htpasswd", package: "apache2-utils"),
+      PackagedHostProgram(name: "docker-registry", package: "docker-registry"),
+      PackagedHostProgram(name: "htpasswd", package: "apache2-utils"),
     ]
   ) { RegistryBundle(context: $0).bundle }
 
   /// The Secret with the credentials for pushing to the registry.
-  public static let registrySecret = address("v1", "Secret")
+  public static let registrySecret = registryObjectAddress("v1", "Secret")
 }
 
 private let namespace = "keelson-registry"
 
-private func address(_ apiVersion: String, _ kind: String) -> ObjectAddress {
+private func registryObjectAddress(_ apiVersion: String, _ kind: String) -> ObjectAddress {
   ObjectAddress(apiVersion, kind, namespace: namespace, name: "registry")
 }
 
@@ -50,10 +50,10 @@ private struct RegistryBundle {
   var bundle: AddOnBundle {
     AddOnBundle(
       objects: [
-        ObjectAddress("v1", "Namespace", name: namespace).object(), secret, service, claim,
+        ObjectAddress("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
         deployment,
       ],
-      serverNames: names, service: (address("v1", "Service"), Int(ServerRole.reader.port)),
+      serverNames: names, service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),
       files: ["auth.json": credentials],
       hints: [
         "Push a local image:             keelson image push app:1",
@@ -65,7 +65,7 @@ private struct RegistryBundle {
   /// The registry credentials, in the format that Docker, skopeo and buildah read.
   private var credentials: String {
     let login: JSONValue = [
-      "auth": .string(Base64.encode(Bytes("\(ServerRole.user):\(context.password)")))
+      "auth": .string(Base64.encode(Bytes("\(RegistryServerRole.user):\(context.password)")))
     ]
     let logins = JSONObject(names.map { .init(name: $0, value: login) })
     return (["auths": .object(logins)] as JSONValue).text()
@@ -73,7 +73,7 @@ private struct RegistryBundle {
 
   private var secret: JSONValue {
     let data = [".dockerconfigjson": credentials, "password": context.password]
-    return AddOn.registrySecret.object([
+    return AddOn.registrySecret.makeObject([
       "type": "kubernetes.io/dockerconfigjson",
       "data": JSONValue(stringMap: data.mapValues { Base64.encode(Bytes($0)) }),
     ])
@@ -81,18 +81,18 @@ private struct RegistryBundle {
 
   private var service: JSONValue {
     let ports: JSONValue = [
-      ["name": "https", "port": 443, "targetPort": number(ServerRole.writer.port)],
-      ["name": "pull", "port": number(ServerRole.reader.port)],
-      ["name": "control", "port": number(ServerRole.controlPort)],
+      ["name": "https", "port": 443, "targetPort": jsonNumber(RegistryServerRole.writer.port)],
+      ["name": "pull", "port": jsonNumber(RegistryServerRole.reader.port)],
+      ["name": "control", "port": jsonNumber(RegistryServerRole.controlPort)],
     ]
-    return address("v1", "Service").object([
+    return registryObjectAddress("v1", "Service").makeObject([
       "spec": ["clusterIP": .string(ClusterRegistry.address), "selector": labels, "ports": ports]
     ])
   }
 
   private var claim: JSONValue {
     let resources: JSONValue = ["requests": ["storage": .string(context["size"])]]
-    return address("v1", "PersistentVolumeClaim").object([
+    return registryObjectAddress("v1", "PersistentVolumeClaim").makeObject([
       "spec": ["accessModes": ["ReadWriteOnce"], "resources": resources]
     ])
   }
@@ -100,7 +100,7 @@ private struct RegistryBundle {
   private var deployment: JSONValue {
     // The image name never changes, so the digest annotation triggers the rollout.
     let annotations: JSONValue = ["keelson.dev/image-digest": .string(context.image.digest)]
-    return address("apps/v1", "Deployment").object([
+    return registryObjectAddress("apps/v1", "Deployment").makeObject([
       "spec": [
         "replicas": 1, "strategy": ["type": "Recreate"], "selector": ["matchLabels": labels],
         "template": ["metadata": ["labels": labels, "annotations": annotations], "spec": pod],
@@ -137,7 +137,7 @@ private struct RegistryBundle {
       "resources": ["requests": ["cpu": "10m", "memory": "64Mi"]],
       // A periodic probe would fail while garbage collection pauses the writer.
       "startupProbe": [
-        "httpGet": ["scheme": "HTTPS", "port": number(ServerRole.writer.port)],
+        "httpGet": ["scheme": "HTTPS", "port": jsonNumber(RegistryServerRole.writer.port)],
         "periodSeconds": 1, "failureThreshold": 600,
       ],
       "securityContext": [
@@ -145,13 +145,13 @@ private struct RegistryBundle {
         "capabilities": ["drop": ["ALL"]],
       ],
       "volumeMounts": [
-        ["name": "storage", "mountPath": .string(PodLayout.storage)],
-        ["name": "tls", "mountPath": .string(PodLayout.certificates), "readOnly": true],
-        ["name": "secret", "mountPath": .string(PodLayout.secret)],
-        ["name": "scratch", "mountPath": .string(PodLayout.scratch)],
+        ["name": "storage", "mountPath": .string(RegistryMountPaths.storage)],
+        ["name": "tls", "mountPath": .string(RegistryMountPaths.certificates), "readOnly": true],
+        ["name": "secret", "mountPath": .string(RegistryMountPaths.secret)],
+        ["name": "scratch", "mountPath": .string(RegistryMountPaths.scratch)],
       ],
     ]
   }
 
-  private func number(_ port: UInt16) -> JSONValue { .number(JSONNumber(Int64(port))) }
+  private func jsonNumber(_ port: UInt16) -> JSONValue { .number(JSONNumber(Int64(port))) }
 }

@@ -8,11 +8,11 @@ extension AddOn {
     cleanup: Cleanup(
       collections: FollowedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
   ) { context in
-    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.object()
+    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.makeObject()
     return AddOnBundle(
-      objects: [RolloutParts.kind.definition, replicaOverrideSwitch]
-        + RBAC.userRoles(of: "rollouts", RolloutParts.resources)
-        + RBAC.grant(of: "rollouts", RolloutParts.rules),
+      objects: [RolloutBundleParts.kind.definition, replicaOverrideSwitch]
+        + RBAC.userRoles(of: "rollouts", RolloutBundleParts.resources)
+        + RBAC.roleAndBinding(of: "rollouts", RolloutBundleParts.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
       hints: [
@@ -22,20 +22,20 @@ extension AddOn {
   }
 }
 
-private enum RolloutParts: SchemaParts {
+private enum RolloutBundleParts: OpenAPISchemaBuilding {
   static var kind: CustomKind {
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
       "labelSelectorPath": ".status.selector",
     ]
-    let spec = object([
-      "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObject(),
-      "template": openObject(), "strategy": openObject(), "workloadRef": openObject(),
+    let spec = objectSchema([
+      "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObjectSchema(),
+      "template": openObjectSchema(), "strategy": openObjectSchema(), "workloadRef": openObjectSchema(),
       "paused": boolean, "minReadySeconds": integer, "revisionHistoryLimit": integer,
       "progressDeadlineSeconds": integer,
     ])
     return CustomKind(
-      kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObject(),
+      kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObjectSchema(),
       extraFields: ["subresources": ["scale": scale], "additionalPrinterColumns": columns])
   }
 

@@ -4,7 +4,7 @@ import KubeClientCore
 
 /// The bundle parts for an add-on whose process runs an `AddOnServer`. The add-on must have the
 /// setting `address`.
-struct AddOnServerParts {
+struct AddOnServerBundleParts {
   let addOn: String
   let context: AddOnContext
 
@@ -22,9 +22,9 @@ struct AddOnServerParts {
 
   /// The RBAC objects that let the process create TokenReviews and SubjectAccessReviews.
   var objects: [JSONValue] {
-    let (group, user) = ("rbac.authorization.k8s.io", AddOn.user(of: addOn))
+    let (group, user) = ("rbac.authorization.k8s.io", AddOn.userName(of: addOn))
     return [
-      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user + ":reviews").object([
+      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user + ":reviews").makeObject([
         "roleRef": [
           "apiGroup": .string(group), "kind": "ClusterRole", "name": "system:auth-delegator",
         ],
@@ -42,7 +42,7 @@ extension AddOnSetting {
   static let address = AddOnSetting(
     name: "address", defaultValue: "127.0.0.1",
     help: "IP address of this host on which to accept connections from other machines",
-    format: Format(description: "an IPv4 address of this host") {
+    format: ValueFormat(description: "an IPv4 address of this host") {
       IPv4Address(canonical: $0) != nil && $0 != "0.0.0.0"
     })
 }

@@ -5,31 +5,31 @@ import KubeClientCore
 /// fire for the findings of `keelson status`. They select a job, because any pod can export a
 /// series of the same name.
 enum ClusterAlerts {
-  static func object(in namespace: String) -> JSONValue {
+  static func prometheusRule(in namespace: String) -> JSONValue {
     ObjectAddress(
       "monitoring.coreos.com/v1", "PrometheusRule", namespace: namespace, name: "keelson"
     )
-    .object(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
+    .makeObject(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
   }
 
   private static let rules = [
-    alert(
+    alertRule(
       "TargetDown", "up == 0", for: "5m",
       summary: "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped."),
-    alert(
+    alertRule(
       "StoreHasNoLeader",
-      either(
+      alertExpression(
         #"etcd_server_has_leader{job="kube-etcd"} == 0"#, orFinding: "NoQuorum|MemberIsolated"),
       for: "1m",
       severity: "critical",
       summary: "The store has no leader, as seen by {{ $labels.instance }}. Run: keelson status"),
-    alert(
+    alertRule(
       "StoreAlmostFull",
-      either(
+      alertExpression(
         #"etcd_mvcc_db_total_size_in_bytes{job="kube-etcd"} / etcd_server_quota_backend_bytes >= 0.8"#,
         orFinding: "StoreAlmostFull"), for: "5m", severity: "critical",
       summary: "The store is almost full, as seen by {{ $labels.instance }}. Run: keelson status"),
-    alert(
+    alertRule(
       "ClusterProblem",
       #"""
       keelson_status_finding{job="keelson-status",
@@ -37,14 +37,14 @@ enum ClusterAlerts {
       """#,
       for: "2m", severity: "{{ $labels.severity }}",
       summary: "{{ $labels.id }} {{ $labels.host }} {{ $labels.subject }}. Run: keelson status"),
-    alert(
+    alertRule(
       "APIServerErrors",
       """
       sum(rate(apiserver_request_total{job="apiserver",code=~"5.."}[5m]))
         / sum(rate(apiserver_request_total{job="apiserver"}[5m])) > 0.05
       """,
       for: "10m", summary: "{{ $value | humanizePercentage }} of API server requests are failing."),
-    alert(
+    alertRule(
       "NodeNotReady",
       #"""
       kube_node_status_condition{job="kube-state-metrics",condition="Ready",status="true"} == 0
@@ -52,30 +52,30 @@ enum ClusterAlerts {
           keelson_status_finding{job="keelson-status",id="NodeNotReady"}, "node", "$1", "subject", "(.*)"))
       """#,
       for: "5m", summary: "Node {{ $labels.node }} is not ready."),
-    alert(
+    alertRule(
       "PodCrashLooping",
       #"max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])"#,
       for: "15m",
       summary: "Container {{ $labels.container }} in pod {{ $labels.pod }} is crash looping."),
-    alert(
+    alertRule(
       "PodPending", #"kube_pod_status_phase{phase="Pending"} == 1"#, for: "15m",
       summary: "Pod is pending. Run: keelson why -n {{ $labels.namespace }} pod/{{ $labels.pod }}"),
-    alert(
+    alertRule(
       "VolumeAlmostFull",
       "kubelet_volume_stats_used_bytes / kubelet_volume_stats_capacity_bytes > 0.9", for: "5m",
       summary: "{{ $labels.persistentvolumeclaim }} is {{ $value | humanizePercentage }} full."),
-    alert(
+    alertRule(
       "MonitorCannotWrite", #"keelson_monitor_disk_failing{job="prometheus"} == 1"#, for: "1m",
       summary: "New metric samples cannot be written to disk. See: keelson help monitoring"),
   ]
 
   /// Prefers the members' own series, whose `instance` and `job` labels users route by. The finding
   /// covers members that cannot be scraped.
-  private static func either(_ members: String, orFinding ids: String) -> JSONValue {
+  private static func alertExpression(_ members: String, orFinding ids: String) -> JSONValue {
     .string(#"\#(members) or on () keelson_status_finding{job="keelson-status",id=~"\#(ids)"}"#)
   }
 
-  private static func alert(
+  private static func alertRule(
     _ name: JSONValue, _ expression: JSONValue, for duration: JSONValue,
     severity: JSONValue = "warning", summary: JSONValue
   ) -> JSONValue {

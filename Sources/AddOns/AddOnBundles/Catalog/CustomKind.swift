@@ -2,7 +2,7 @@ import JSON
 import KubeClientCore
 
 /// A namespaced kind that an add-on defines.
-struct CustomKind: SchemaParts {
+struct CustomKind: OpenAPISchemaBuilding {
   var group = "keelson.dev"
   var version = "v1"
   let kind: String
@@ -22,7 +22,7 @@ struct CustomKind: SchemaParts {
     ]
     let address = ObjectAddress(
       "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "\(plural).\(group)")
-    return address.object([
+    return address.makeObject([
       "spec": [
         "group": .string(group), "scope": "Namespaced", "names": names, "versions": [servedVersion],
       ]
@@ -31,7 +31,7 @@ struct CustomKind: SchemaParts {
 
   private var servedVersion: JSONValue {
     // Merging omits null fields.
-    let schema = Self.object(["spec": spec, "status": status ?? .null], required: ["spec"])
+    let schema = Self.objectSchema(["spec": spec, "status": status ?? .null], required: ["spec"])
     let fields: JSONValue = [
       "name": .string(version), "served": true, "storage": true,
       "schema": ["openAPIV3Schema": schema],

@@ -4,43 +4,43 @@ import ReconcilerKit
 
 /// The CustomResourceDefinitions of Gateway API. They keep the fields of unsupported features, so
 /// that the reconciler can reject those instead of never seeing them.
-enum GatewayKinds: SchemaParts {
+enum GatewayKinds: OpenAPISchemaBuilding {
   static var definitions: [JSONValue] {
-    let hostnames = column("Hostnames", ".spec.hostnames")
+    let hostnames = printerColumn("Hostnames", ".spec.hostnames")
     let routeColumns = [
       hostnames,
-      column("Accepted", #".status.parents[*].conditions[?(@.type=="Accepted")].status"#),
+      printerColumn("Accepted", #".status.parents[*].conditions[?(@.type=="Accepted")].status"#),
     ]
     let gatewayColumns = [
-      column("Class", ".spec.gatewayClassName"), column("Address", ".status.addresses[*].value"),
-      column("Programmed", #".status.conditions[?(@.type=="Programmed")].status"#),
+      printerColumn("Class", ".spec.gatewayClassName"), printerColumn("Address", ".status.addresses[*].value"),
+      printerColumn("Programmed", #".status.conditions[?(@.type=="Programmed")].status"#),
     ]
     let classColumns = [
-      column("Controller", ".spec.controllerName"),
-      column("Accepted", #".status.conditions[?(@.type=="Accepted")].status"#),
+      printerColumn("Controller", ".spec.controllerName"),
+      printerColumn("Accepted", #".status.conditions[?(@.type=="Accepted")].status"#),
     ]
-    let classSpec = object(
-      ["controllerName": name, "description": text, "parametersRef": openObject()],
+    let classSpec = objectSchema(
+      ["controllerName": name, "description": text, "parametersRef": openObjectSchema()],
       required: ["controllerName"])
     return [
-      definition("GatewayClass", ["gc"], classSpec, classColumns).merging([
+      customResourceDefinition("GatewayClass", ["gc"], classSpec, classColumns).merging([
         "spec": ["scope": "Cluster"]
       ]),
-      definition("Gateway", ["gtw"], gateway, gatewayColumns),
-      definition("HTTPRoute", [], route(httpMatch), routeColumns),
-      definition("GRPCRoute", [], route(grpcMatch), routeColumns),
-      definition("ReferenceGrant", ["refgrant"], grant, []),
+      customResourceDefinition("Gateway", ["gtw"], gateway, gatewayColumns),
+      customResourceDefinition("HTTPRoute", [], routeSchema(httpMatch), routeColumns),
+      customResourceDefinition("GRPCRoute", [], routeSchema(grpcMatch), routeColumns),
+      customResourceDefinition("ReferenceGrant", ["refgrant"], grant, []),
     ]
   }
 
-  private static func definition(
+  private static func customResourceDefinition(
     _ kind: String, _ shortNames: JSONValue, _ spec: JSONValue, _ columns: [JSONValue]
   ) -> JSONValue {
     let age: JSONValue = ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"]
     let definition = CustomKind(
       group: GatewayAPI.group, kind: kind, shortNames: shortNames, categories: ["gateway-api"],
       spec: spec,
-      status: columns.isEmpty ? .none : .some(openObject()),
+      status: columns.isEmpty ? .none : .some(openObjectSchema()),
       extraFields: ["additionalPrinterColumns": .array(columns + [age])]
     ).definition
     // The same storage versions as upstream, so that its definitions can replace these.
@@ -66,16 +66,16 @@ enum GatewayKinds: SchemaParts {
   private static let hostname = name.merging(["pattern": #"^(\*\.)?([-a-z0-9]+\.)*[-a-z0-9]+$"#])
   private static let duration = text.merging(["pattern": "^([0-9]{1,5}(ms|s|m|h)){1,4}$"])
 
-  private static func list(_ item: JSONValue, upTo count: Int) -> JSONValue {
-    list(of: item).merging(["maxItems": .integer(count)])
+  private static func listSchema(_ item: JSONValue, upTo count: Int) -> JSONValue {
+    listSchema(of: item).merging(["maxItems": .integer(count)])
   }
 
   /// Returns an enum schema whose default is the first value.
-  private static func enumeration(_ values: JSONValue...) -> JSONValue {
+  private static func enumSchema(_ values: JSONValue...) -> JSONValue {
     text.merging(["enum": .array(values), "default": values[0]])
   }
 
-  private static func reference(
+  private static func referenceSchema(
     _ kind: JSONValue, group: String = "", _ extraFields: JSONValue = [:]
   )
     -> JSONValue
@@ -84,101 +84,101 @@ enum GatewayKinds: SchemaParts {
       "group": text.merging(["default": .string(group)]), "kind": text.merging(["default": kind]),
       "name": name, "namespace": name,
     ]
-    return object(fields.merging(extraFields), required: ["name"])
+    return objectSchema(fields.merging(extraFields), required: ["name"])
   }
 
   // MARK: - Specs
 
   private static var gateway: JSONValue {
-    let tls = object([
-      "mode": enumeration("Terminate", "Passthrough"),
-      "certificateRefs": list(reference("Secret"), upTo: 64),
-      "options": openObject(), "frontendValidation": openObject(),
+    let tls = objectSchema([
+      "mode": enumSchema("Terminate", "Passthrough"),
+      "certificateRefs": listSchema(referenceSchema("Secret"), upTo: 64),
+      "options": openObjectSchema(), "frontendValidation": openObjectSchema(),
     ])
-    let selector = object([
-      "matchLabels": map(of: text), "matchExpressions": list(of: openObject()),
+    let selector = objectSchema([
+      "matchLabels": mapSchema(of: text), "matchExpressions": listSchema(of: openObjectSchema()),
     ])
-    let allowed = object([
-      "namespaces": object(["from": enumeration("Same", "All", "Selector"), "selector": selector]),
-      "kinds": list(object(["group": text, "kind": name], required: ["kind"]), upTo: 8),
+    let allowed = objectSchema([
+      "namespaces": objectSchema(["from": enumSchema("Same", "All", "Selector"), "selector": selector]),
+      "kinds": listSchema(objectSchema(["group": text, "kind": name], required: ["kind"]), upTo: 8),
     ])
-    let listener = object(
+    let listener = objectSchema(
       [
         "name": name, "hostname": hostname, "port": port, "protocol": name, "tls": tls,
         "allowedRoutes": allowed,
       ],
       required: ["name", "port", "protocol"])
-    let listeners = list(listener, upTo: 64).merging([
+    let listeners = listSchema(listener, upTo: 64).merging([
       "minItems": 1, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"],
     ])
-    return object(
+    return objectSchema(
       [
-        "gatewayClassName": name, "listeners": listeners, "addresses": list(of: openObject()),
-        "infrastructure": openObject(), "tls": openObject(),
+        "gatewayClassName": name, "listeners": listeners, "addresses": listSchema(of: openObjectSchema()),
+        "infrastructure": openObjectSchema(), "tls": openObjectSchema(),
       ],
       required: ["gatewayClassName", "listeners"])
   }
 
-  private static func route(_ match: JSONValue) -> JSONValue {
+  private static func routeSchema(_ match: JSONValue) -> JSONValue {
     let weight: JSONValue = ["type": "integer", "minimum": 0, "maximum": 1_000_000, "default": 1]
-    let backend = reference(
-      "Service", ["port": port, "weight": weight, "filters": list(of: openObject())])
-    let rule = object([
-      "name": name, "matches": list(match, upTo: 64), "filters": list(filter, upTo: 16),
-      "backendRefs": list(backend, upTo: 16),
-      "timeouts": object(["request": duration, "backendRequest": duration]), "retry": openObject(),
-      "sessionPersistence": openObject(),
+    let backend = referenceSchema(
+      "Service", ["port": port, "weight": weight, "filters": listSchema(of: openObjectSchema())])
+    let rule = objectSchema([
+      "name": name, "matches": listSchema(match, upTo: 64), "filters": listSchema(filter, upTo: 16),
+      "backendRefs": listSchema(backend, upTo: 16),
+      "timeouts": objectSchema(["request": duration, "backendRequest": duration]), "retry": openObjectSchema(),
+      "sessionPersistence": openObjectSchema(),
     ])
-    let parent = reference("Gateway", group: GatewayAPI.group, ["sectionName": name, "port": port])
-    return object([
-      "parentRefs": list(parent, upTo: 32), "hostnames": list(hostname, upTo: 16),
-      "rules": list(rule, upTo: 16),
+    let parent = referenceSchema("Gateway", group: GatewayAPI.group, ["sectionName": name, "port": port])
+    return objectSchema([
+      "parentRefs": listSchema(parent, upTo: 32), "hostnames": listSchema(hostname, upTo: 16),
+      "rules": listSchema(rule, upTo: 16),
     ])
   }
 
-  private static let comparisons = list(
-    object(
-      ["type": enumeration("Exact", "RegularExpression"), "name": name, "value": value],
+  private static let comparisons = listSchema(
+    objectSchema(
+      ["type": enumSchema("Exact", "RegularExpression"), "name": name, "value": value],
       required: ["name", "value"]), upTo: 16)
 
-  private static let httpMatch = object([
-    "path": object([
-      "type": enumeration("PathPrefix", "Exact", "RegularExpression"),
+  private static let httpMatch = objectSchema([
+    "path": objectSchema([
+      "type": enumSchema("PathPrefix", "Exact", "RegularExpression"),
       "value": text.merging(["default": "/", "maxLength": 1024]),
     ]),
     "headers": comparisons, "queryParams": comparisons,
     "method": name.merging(["pattern": "^[A-Z]+$"]),
   ])
 
-  private static let grpcMatch = object([
-    "method": object([
-      "type": enumeration("Exact", "RegularExpression"), "service": name, "method": name,
+  private static let grpcMatch = objectSchema([
+    "method": objectSchema([
+      "type": enumSchema("Exact", "RegularExpression"), "service": name, "method": name,
     ]), "headers": comparisons,
   ])
 
   private static var filter: JSONValue {
-    let headers = list(
-      object(["name": name, "value": value], required: ["name", "value"]), upTo: 16)
-    let modifier = object(["set": headers, "add": headers, "remove": list(name, upTo: 16)])
-    let path = object(
+    let headers = listSchema(
+      objectSchema(["name": name, "value": value], required: ["name", "value"]), upTo: 16)
+    let modifier = objectSchema(["set": headers, "add": headers, "remove": listSchema(name, upTo: 16)])
+    let path = objectSchema(
       ["type": name, "replaceFullPath": value, "replacePrefixMatch": value], required: ["type"])
-    let redirect = object([
+    let redirect = objectSchema([
       "scheme": text.merging(["enum": ["http", "https"]]), "hostname": hostname, "port": port,
       "path": path,
-      "statusCode": enumeration(302, 301, 303, 307, 308).merging(integer),
+      "statusCode": enumSchema(302, 301, 303, 307, 308).merging(integer),
     ])
-    return openObject(
+    return openObjectSchema(
       [
         "type": name, "requestHeaderModifier": modifier, "responseHeaderModifier": modifier,
-        "requestRedirect": redirect, "urlRewrite": object(["hostname": hostname, "path": path]),
+        "requestRedirect": redirect, "urlRewrite": objectSchema(["hostname": hostname, "path": path]),
       ], required: ["type"])
   }
 
   private static var grant: JSONValue {
-    let source = object(
+    let source = objectSchema(
       ["group": text, "kind": name, "namespace": name], required: ["group", "kind", "namespace"])
-    let target = object(["group": text, "kind": name, "name": name], required: ["group", "kind"])
-    return object(
-      ["from": list(source, upTo: 16), "to": list(target, upTo: 16)], required: ["from", "to"])
+    let target = objectSchema(["group": text, "kind": name, "name": name], required: ["group", "kind"])
+    return objectSchema(
+      ["from": listSchema(source, upTo: 16), "to": listSchema(target, upTo: 16)], required: ["from", "to"])
   }
 }

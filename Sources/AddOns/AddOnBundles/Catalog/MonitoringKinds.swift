@@ -4,17 +4,17 @@ import JSON
 ///
 /// The schemas check the types of the main fields and preserve all others, so that any chart can be
 /// applied. The monitor reports unsupported fields with an Event.
-enum MonitoringKinds: SchemaParts {
+enum MonitoringKinds: OpenAPISchemaBuilding {
   static let group = "monitoring.coreos.com"
 
   static let definitions = [
-    definition("PodMonitor", shortName: "pmon", spec: monitor(endpoints: "podMetricsEndpoints")),
-    definition("ServiceMonitor", shortName: "smon", spec: monitor(endpoints: "endpoints")),
-    definition("PrometheusRule", shortName: "promrule", spec: ruleGroups),
-    definition("AlertmanagerConfig", version: "v1alpha1", shortName: "amcfg", spec: routing),
+    customResourceDefinition("PodMonitor", shortName: "pmon", spec: monitorSchema(endpoints: "podMetricsEndpoints")),
+    customResourceDefinition("ServiceMonitor", shortName: "smon", spec: monitorSchema(endpoints: "endpoints")),
+    customResourceDefinition("PrometheusRule", shortName: "promrule", spec: ruleGroups),
+    customResourceDefinition("AlertmanagerConfig", version: "v1alpha1", shortName: "amcfg", spec: routing),
   ]
 
-  private static func definition(
+  private static func customResourceDefinition(
     _ kind: String, version: String = "v1", shortName: JSONValue, spec: JSONValue
   ) -> JSONValue {
     CustomKind(
@@ -23,31 +23,31 @@ enum MonitoringKinds: SchemaParts {
     ).definition
   }
 
-  private static func monitor(endpoints: String) -> JSONValue {
-    let step = openObject([
-      "action": text, "sourceLabels": list(of: text), "separator": text, "regex": text,
+  private static func monitorSchema(endpoints: String) -> JSONValue {
+    let step = openObjectSchema([
+      "action": text, "sourceLabels": listSchema(of: text), "separator": text, "regex": text,
       "targetLabel": text, "replacement": text,
     ])
-    let endpoint = openObject([
+    let endpoint = openObjectSchema([
       "port": text, "scheme": text, "path": text, "interval": text, "scrapeTimeout": text,
-      "honorLabels": boolean, "honorTimestamps": boolean, "params": map(of: list(of: text)),
-      "relabelings": list(of: step), "metricRelabelings": list(of: step),
+      "honorLabels": boolean, "honorTimestamps": boolean, "params": mapSchema(of: listSchema(of: text)),
+      "relabelings": listSchema(of: step), "metricRelabelings": listSchema(of: step),
     ])
     // Unknown fields are not preserved here, because a selector with a misspelled field would
     // select everything.
     let selector: JSONValue = [
       "type": "object",
       "properties": [
-        "matchLabels": map(of: text), "matchExpressions": list(of: openObject(["key": text])),
+        "matchLabels": mapSchema(of: text), "matchExpressions": listSchema(of: openObjectSchema(["key": text])),
       ],
     ]
     let fields: JSONValue = [
       "selector": selector,
-      "namespaceSelector": openObject(["any": boolean, "matchNames": list(of: text)]),
-      "jobLabel": text, "podTargetLabels": list(of: text), "sampleLimit": ["type": "integer"],
-      endpoints: list(of: endpoint),
+      "namespaceSelector": openObjectSchema(["any": boolean, "matchNames": listSchema(of: text)]),
+      "jobLabel": text, "podTargetLabels": listSchema(of: text), "sampleLimit": ["type": "integer"],
+      endpoints: listSchema(of: endpoint),
     ]
-    return openObject(fields, required: ["selector", .string(endpoints)])
+    return openObjectSchema(fields, required: ["selector", .string(endpoints)])
   }
 
   private static var ruleGroups: JSONValue {
@@ -57,29 +57,29 @@ enum MonitoringKinds: SchemaParts {
       "type": "object", "required": ["expr"],
       "properties": [
         "alert": text, "record": text, "expr": ["x-kubernetes-int-or-string": true], "for": text,
-        "keep_firing_for": text, "labels": map(of: text), "annotations": map(of: text),
+        "keep_firing_for": text, "labels": mapSchema(of: text), "annotations": mapSchema(of: text),
       ],
     ]
     let group: JSONValue = [
       "name": text, "interval": text, "query_offset": text, "limit": ["type": "integer"],
-      "labels": map(of: text), "rules": list(of: rule),
+      "labels": mapSchema(of: text), "rules": listSchema(of: rule),
     ]
     return [
-      "type": "object", "properties": ["groups": list(of: openObject(group, required: ["name"]))],
+      "type": "object", "properties": ["groups": listSchema(of: openObjectSchema(group, required: ["name"]))],
     ]
   }
 
   private static var routing: JSONValue {
-    let matcher = openObject(["name": text, "value": text, "matchType": text], required: ["name"])
-    let route = openObject([
-      "receiver": text, "groupBy": list(of: text), "matchers": list(of: matcher),
-      "repeatInterval": text, "routes": list(of: openObject(["receiver": text])),
+    let matcher = openObjectSchema(["name": text, "value": text, "matchType": text], required: ["name"])
+    let route = openObjectSchema([
+      "receiver": text, "groupBy": listSchema(of: text), "matchers": listSchema(of: matcher),
+      "repeatInterval": text, "routes": listSchema(of: openObjectSchema(["receiver": text])),
     ])
-    let webhook = openObject([
+    let webhook = openObjectSchema([
       "url": text, "sendResolved": boolean, "maxAlerts": ["type": "integer"],
     ])
-    let receiver = openObject(
-      ["name": text, "webhookConfigs": list(of: webhook)], required: ["name"])
-    return openObject(["route": route, "receivers": list(of: receiver)])
+    let receiver = openObjectSchema(
+      ["name": text, "webhookConfigs": listSchema(of: webhook)], required: ["name"])
+    return openObjectSchema(["route": route, "receivers": listSchema(of: receiver)])
   }
 }

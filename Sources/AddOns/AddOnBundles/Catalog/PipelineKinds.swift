@@ -6,49 +6,49 @@ import KubeClientCore
 ///
 /// Name lengths are limited so that a release name and a test name together fit in the 63
 /// characters of a Job name.
-enum PipelineKinds: SchemaParts {
+enum PipelineKinds: OpenAPISchemaBuilding {
   static let definitions = [
     CustomKind(
-      kind: "Pipeline", spec: pipeline, status: openObject(),
-      extraFields: version(nameLength: 30, firstColumn: column("Release", ".status.release"))),
+      kind: "Pipeline", spec: pipeline, status: openObjectSchema(),
+      extraFields: versionFields(nameLength: 30, firstColumn: printerColumn("Release", ".status.release"))),
     CustomKind(
-      kind: "Release", spec: release, status: openObject(),
-      extraFields: version(nameLength: 36, firstColumn: column("Author", ".status.commit.author"))),
+      kind: "Release", spec: release, status: openObjectSchema(),
+      extraFields: versionFields(nameLength: 36, firstColumn: printerColumn("Author", ".status.commit.author"))),
   ].map(\.definition)
 
-  private static let pipeline = object(
+  private static let pipeline = objectSchema(
     [
       "source": source, "build": build, "tests": tests, "deploy": deploy, "notify": notify,
-      "testNamespace": name(length: 63),
-      "timeoutSeconds": number(1...86_400, default: 1800),
-      "historyLimit": number(1...100, default: 10),
+      "testNamespace": nameSchema(length: 63),
+      "timeoutSeconds": integerSchema(1...86_400, default: 1800),
+      "historyLimit": integerSchema(1...100, default: 10),
     ], required: ["source"])
 
-  private static let source = object(
+  private static let source = objectSchema(
     [
       "url": withValidation(
         text.merging(["maxLength": 2048]), "self.matches('^((https?|ssh|git)://|[^-/@][^/@]*@)')",
         "must begin with https://, http://, ssh://, git:// or USER@HOST:"),
-      "branch": revision, "secretName": text, "pollSeconds": number(0...86_400, default: 30),
+      "branch": revision, "secretName": text, "pollSeconds": integerSchema(0...86_400, default: 30),
     ], required: ["url"])
 
-  private static let build = object([
-    "context": text, "dockerfile": text, "target": text, "args": map(of: text), "secretName": text,
+  private static let build = objectSchema([
+    "context": text, "dockerfile": text, "target": text, "args": mapSchema(of: text), "secretName": text,
     "noCache": boolean,
-    "resources": openObject(),
+    "resources": openObjectSchema(),
   ])
 
-  private static let test = object(
+  private static let test = objectSchema(
     [
-      "name": name(length: 15), "command": list(of: text).merging(["minItems": 1]), "image": text,
-      "env": list(of: openObject()), "resources": openObject(), "servePort": number(1...65_535),
+      "name": nameSchema(length: 15), "command": listSchema(of: text).merging(["minItems": 1]), "image": text,
+      "env": listSchema(of: openObjectSchema()), "resources": openObjectSchema(), "servePort": integerSchema(1...65_535),
     ], required: ["name", "command"])
 
-  private static let tests = list(of: test).merging([
+  private static let tests = listSchema(of: test).merging([
     "maxItems": 32, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"],
   ])
 
-  private static let deploy = object(
+  private static let deploy = objectSchema(
     [
       "kind": text.merging(["enum": ["Deployment", "Rollout"], "default": "Deployment"]),
       "approval": text.merging(["enum": ["Automatic", "Manual"], "default": "Automatic"]),
@@ -56,15 +56,15 @@ enum PipelineKinds: SchemaParts {
     ], required: ["name"])
 
   private static let notify = withValidation(
-    object([
+    objectSchema([
       "url": text.merging(["pattern": #"^https?://\S+$"#]), "secretName": text,
-      "phases": list(of: text.merging(["enum": ["Failed", "Succeeded", "Superseded"]]))
+      "phases": listSchema(of: text.merging(["enum": ["Failed", "Succeeded", "Superseded"]]))
         .merging(["default": ["Failed"]]),
     ]), "has(self.url) != has(self.secretName)", "specify either url or secretName")
 
-  private static let release = object(
+  private static let release = objectSchema(
     [
-      "pipeline": withValidation(name(length: 30), "self == oldSelf", "cannot be changed"),
+      "pipeline": withValidation(nameSchema(length: 30), "self == oldSelf", "cannot be changed"),
       "revision": withValidation(revision, "self == oldSelf", "cannot be changed"),
       "approved": boolean,
     ], required: ["pipeline"])
@@ -73,11 +73,11 @@ enum PipelineKinds: SchemaParts {
     "maxLength": 255, "pattern": #"^[^-+\s:*][^\s:*]*$"#,
   ])
 
-  private static func name(length: JSONValue) -> JSONValue {
+  private static func nameSchema(length: JSONValue) -> JSONValue {
     text.merging(["maxLength": length, "pattern": "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"])
   }
 
-  private static func number(_ range: ClosedRange<Int64>, default value: JSONValue = .null)
+  private static func integerSchema(_ range: ClosedRange<Int64>, default value: JSONValue = .null)
     -> JSONValue
   {
     integer.merging([
@@ -92,14 +92,14 @@ enum PipelineKinds: SchemaParts {
     schema.merging(["x-kubernetes-validations": [["rule": rule, "message": message]]])
   }
 
-  private static func version(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {
-    let metadata: JSONValue = ["type": "object", "properties": ["name": name(length: nameLength)]]
+  private static func versionFields(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {
+    let metadata: JSONValue = ["type": "object", "properties": ["name": nameSchema(length: nameLength)]]
     return [
       "schema": ["openAPIV3Schema": ["properties": ["metadata": metadata]]],
       "additionalPrinterColumns": [
-        firstColumn, column("Phase", ".status.phase"),
-        column("Age", ".metadata.creationTimestamp").merging(["type": "date"]),
-        column("Message", ".status.message"),
+        firstColumn, printerColumn("Phase", ".status.phase"),
+        printerColumn("Age", ".metadata.creationTimestamp").merging(["type": "date"]),
+        printerColumn("Message", ".status.message"),
       ],
     ]
   }

@@ -11,32 +11,32 @@ enum RBAC {
 
   /// Returns a role and a binding that grant `rules` to the add-on's process, in one namespace or
   /// cluster-wide.
-  static func grant(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
+  static func roleAndBinding(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
     -> [JSONValue]
   {
-    let user = AddOn.user(of: addOn)
-    return role(
+    let user = AddOn.userName(of: addOn)
+    return roleAndBinding(
       user, in: namespace, rules,
       for: ["apiGroup": .string(group), "kind": "User", "name": .string(user)])
   }
 
   /// Returns a service account, a role of the same name, and their binding.
-  static func account(_ name: String, in namespace: String, _ rules: JSONValue) -> [JSONValue] {
+  static func serviceAccountWithRole(_ name: String, in namespace: String, _ rules: JSONValue) -> [JSONValue] {
     let subject: JSONValue = [
       "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name),
     ]
-    return [ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).object()]
-      + role(name, in: namespace, rules, for: subject)
+    return [ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).makeObject()]
+      + roleAndBinding(name, in: namespace, rules, for: subject)
   }
 
   /// Returns a role and its binding. Without a namespace, they are cluster-wide.
-  static func role(
+  static func roleAndBinding(
     _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
   ) -> [JSONValue] {
     let kind = namespace == nil ? "ClusterRole" : "Role"
     return [
-      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).object(["rules": rules]),
-      ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name).object([
+      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).makeObject(["rules": rules]),
+      ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name).makeObject([
         "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(name)],
         "subjects": [subject],
       ]),
@@ -54,7 +54,7 @@ enum RBAC {
       ("edit", ["create", "update", "patch", "delete", "deletecollection"]),
     ]
     return additions.map { role, verbs in
-      ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").object([
+      ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").makeObject([
         "metadata": ["labels": ["\(group)/aggregate-to-\(role)": "true"]],
         "rules": [
           rule(

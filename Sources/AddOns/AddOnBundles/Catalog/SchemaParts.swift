@@ -1,32 +1,32 @@
 import JSON
 
 /// Building blocks for the OpenAPI schemas of an add-on's kinds.
-protocol SchemaParts {}
+protocol OpenAPISchemaBuilding {}
 
-extension SchemaParts {
+extension OpenAPISchemaBuilding {
   static var text: JSONValue { ["type": "string"] }
   static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
   /// Returns an object schema. kubectl rejects fields that it does not list.
-  static func object(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
+  static func objectSchema(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
     ["type": "object", "properties": properties, "required": required]
   }
 
   /// Returns an object schema that preserves unknown fields.
-  static func openObject(_ properties: JSONValue = [:], required: JSONValue = []) -> JSONValue {
+  static func openObjectSchema(_ properties: JSONValue = [:], required: JSONValue = []) -> JSONValue {
     JSONMergePatch.apply(
-      ["x-kubernetes-preserve-unknown-fields": true], to: object(properties, required: required))
+      ["x-kubernetes-preserve-unknown-fields": true], to: objectSchema(properties, required: required))
   }
 
   /// Returns a `kubectl get` column that shows the string at this JSONPath.
-  static func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
+  static func printerColumn(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
     ["name": name, "type": "string", "jsonPath": path]
   }
 
-  static func list(of item: JSONValue) -> JSONValue { ["type": "array", "items": item] }
+  static func listSchema(of item: JSONValue) -> JSONValue { ["type": "array", "items": item] }
 
-  static func map(of value: JSONValue) -> JSONValue {
+  static func mapSchema(of value: JSONValue) -> JSONValue {
     ["type": "object", "additionalProperties": value]
   }
 }

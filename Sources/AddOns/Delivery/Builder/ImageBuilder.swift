@@ -35,7 +35,7 @@ public final class ImageBuilder {
     file = try Dockerfile(Files.read(path).text)
     // The client has already filtered an upload.
     if path != BuildContext.uploadedDockerfile {
-      try context.remove(ignoredBy: BuildContext.rules(in: directory, dockerfile: path))
+      try context.remove(ignoredBy: BuildContext.loadIgnoreRules(in: directory, dockerfile: path))
     }
     cache = try LayerCache(
       path: "/layers/" + spec.repository.split(byte: "/").suffix(1).joined(), report: report)
@@ -48,12 +48,12 @@ public final class ImageBuilder {
   }
 
   private func buildAndPush() throws -> BuildResult {
-    guard let target = spec.target.map(file.stage(named:)) ?? file.lastStage else {
+    guard let target = spec.target.map(file.stageIndex(named:)) ?? file.lastStage else {
       throw BuildFailure("the Dockerfile has no stage \(spec.target ?? "")")
     }
-    let (id, plan) = try stage(target)
-    let destination = "docker://\(Toolbox.gateway)/\(spec.repository):\(spec.tag)"
-    try Tool.run(
+    let (id, plan) = try buildStage(target)
+    let destination = "docker://\(BuildToolsImage.gateway)/\(spec.repository):\(spec.tag)"
+    try ToolRunner.run(
       registryCommand("push") + [
         "--retry=10", "--format=v2s2", "--digestfile=/tmp/digest", id, destination,
       ])
@@ -61,21 +61,21 @@ public final class ImageBuilder {
     return BuildResult(image: image, port: plan.port, hasVolume: plan.hasVolume)
   }
 
-  private func stage(_ index: Int) throws -> (id: String, plan: StagePlan) {
+  private func buildStage(_ index: Int) throws -> (id: String, plan: StagePlan) {
     if let built = stages[index] { return built }
     guard started.insert(index).inserted else {
       throw BuildFailure("the stages depend on each other")
     }
     var plan = try StagePlan(stage: index, of: file, arguments: spec.arguments)
     var id = try withErrorContext("FROM \(plan.base)", line: plan.line) {
-      let parent = try file.stage(named: plan.base).flatMap { $0 < index ? try stage($0) : nil }
-      var base = try parent?.id ?? pull(plan.base, platform: plan.platform)
+      let parent = try file.stageIndex(named: plan.base).flatMap { $0 < index ? try buildStage($0) : nil }
+      var base = try parent?.id ?? pullImage(plan.base, platform: plan.platform)
       var configuration = try self.configuration(of: base)
       if !configuration.at("OnBuild").elements.isEmpty {
         base = try runner(for: plan.triggerStep, on: base).runTriggers(arguments: spec.arguments)
         configuration = try self.configuration(of: base)
       }
-      try plan.complete(on: configuration, parent: parent?.plan)
+      try plan.planSteps(on: configuration, parent: parent?.plan)
       return try removingVolumes(from: base, configuration)
     }
     for step in plan.steps {
@@ -88,17 +88,17 @@ public final class ImageBuilder {
   private func runner(for step: BuildStep, on parent: String) -> StepRunner {
     StepRunner(
       step: step, parent: parent, context: context, cache: cache, usesCache: !spec.ignoresCache,
-      resolve: resolve, report: report)
+      resolve: resolveImageID, report: report)
   }
 
   private func configuration(of image: String) throws -> JSONValue {
     if image == "scratch" { return [:] }
-    let details = try Tool.output(of: cache.buildah + ["inspect", "--type=image", image])
+    let details = try ToolRunner.output(of: cache.buildah + ["inspect", "--type=image", image])
     return try JSONValue(parsing: Bytes(details)).at("Docker", "config")
   }
 
-  private func resolve(_ name: String) throws -> String {
-    try file.stage(named: name).map(stage)?.id ?? pull(name, platform: nil)
+  private func resolveImageID(_ name: String) throws -> String {
+    try file.stageIndex(named: name).map(buildStage)?.id ?? pullImage(name, platform: nil)
   }
 
   /// Removes `VOLUME` from a base image, because the plan applies it last.
@@ -107,10 +107,10 @@ public final class ImageBuilder {
       configuration["Volumes"]?.object?.isEmpty == false
     else { return base }
     return try cache.image(for: [base]) {
-      let container = try Tool.output(
+      let container = try ToolRunner.output(
         of: cache.buildah + ["from", "--pull-never", "--format=docker", base])
-      try Tool.run(cache.buildah + ["config", "--volume=-", container])
-      return try Tool.output(
+      try ToolRunner.run(cache.buildah + ["config", "--volume=-", container])
+      return try ToolRunner.output(
         of: cache.buildah + [
           "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
           container,
@@ -118,11 +118,11 @@ public final class ImageBuilder {
     }.id
   }
 
-  private func pull(_ name: String, platform: String?) throws -> String {
+  private func pullImage(_ name: String, platform: String?) throws -> String {
     if let id = name == "scratch" ? name : pulled[[name, platform]] { return id }
     report("FROM \(name)")
     _ = try ImageReference(name)
-    let id = try Tool.output(
+    let id = try ToolRunner.output(
       of: registryCommand("pull") + (platform.map { ["--platform=\($0)"] } ?? []) + [
         "--policy=always", name,
       ])
@@ -150,7 +150,7 @@ public final class ImageBuilder {
     try Files.replace(
       Self.authFile,
       with: Bytes(
-        configuration.merging(["auths": [Toolbox.gateway: ["auth": .string(login)]]]).text()))
+        configuration.merging(["auths": [BuildToolsImage.gateway: ["auth": .string(login)]]]).text()))
     return cache.buildah + [
       verb, "--quiet", "--authfile=\(Self.authFile)", "--cert-dir=/tmp/certificates",
     ]
@@ -163,7 +163,7 @@ public final class ImageBuilder {
       if error is Dockerfile.Failure || error is StepFailure { throw error }
       throw StepFailure(
         description: "\(Dockerfile.Failure(line: line, "\(title): \(error)"))",
-        exitCode: (error as? Tool.Exit)?.code ?? 1)
+        exitCode: (error as? ToolRunner.ExitError)?.code ?? 1)
     }
   }
 }

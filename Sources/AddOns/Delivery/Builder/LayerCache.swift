@@ -41,19 +41,19 @@ final class LayerCache {
     try Files.replace(path + "/busy", with: Bytes())
     let probe =
       #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
-    let driver = (try? Tool.shell(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
+    let driver = (try? ToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
     // The second variable preserves buildah's record of which layers the registry already has.
     buildah = [
       "env", "TMPDIR=\(path)/tmp", "XDG_DATA_HOME=\(path)", "buildah", "--root=\(path)/storage",
       "--storage-driver=\(driver)",
     ]
     try Files.makeDirectories("/var/lib/containers")
-    try Files.makeLink("/var/lib/containers/cache", to: path)
+    try Files.makeSymbolicLink("/var/lib/containers/cache", to: path)
   }
 
   private func isTooLarge() throws -> Bool {
-    guard Machine.randomWord().isMultiple(of: Self.measureInterval) else { return false }
-    return Int(try Tool.output(of: ["du", "-sk", path]).prefix(while: \.isNumber)) ?? 0
+    guard Machine.randomUInt64().isMultiple(of: Self.measureInterval) else { return false }
+    return Int(try ToolRunner.output(of: ["du", "-sk", path]).prefix(while: \.isNumber)) ?? 0
       > Self.kibibytesMax
   }
 
@@ -71,7 +71,7 @@ final class LayerCache {
 
   /// Makes the files durable, and marks them as complete.
   func close() throws {
-    _ = try Tool.output(of: buildah + ["rm", "--all"])
+    _ = try ToolRunner.output(of: buildah + ["rm", "--all"])
     try Files.syncFileSystem(of: path)
     try Files.remove(path + "/busy")
   }

@@ -9,7 +9,7 @@ struct SourceTree {
 
   /// Returns a digest of the names, modes and contents of everything that the sources match.
   func digest(of sources: [String]) throws -> String {
-    let matched = try sources.flatMap(matches)
+    let matched = try sources.flatMap(matchingPaths)
     let digest = Digest(.sha256)
     // A link can lead anywhere in the tree.
     for top in try matched.contains(where: isLink) ? [""] : matched {
@@ -35,24 +35,24 @@ struct SourceTree {
   }
 
   /// Copies the files that the instruction selects to `target`, and returns their paths there.
-  func select(_ sources: [String], for copy: BuildStep.Copy, into target: String) throws -> [String]
+  func select(_ sources: [String], for copy: BuildStep.CopyInstruction, into target: String) throws -> [String]
   {
     let excludes = try IgnoreRules(copy.excludes.joined(separator: "\n"))
     var selected: [String] = []
     for source in sources {
       let pivot = copy.keepsParents ? source.firstRange(of: "/./") : nil
-      let base = ContextPath.parts(of: pivot.map { String(source[..<$0.lowerBound]) } ?? "")
+      let base = BuildContextPath.normalizedComponents(of: pivot.map { String(source[..<$0.lowerBound]) } ?? "")
       var list: [String] = []
-      for top in try matches(source) {
+      for top in try matchingPaths(source) {
         guard try !isLink(top) else {
           throw BuildFailure("\(top) is a symbolic link; name its target instead")
         }
         try walk(top) { path, status in
-          let parts = ContextPath.parts(of: path)
+          let parts = BuildContextPath.normalizedComponents(of: path)
           let depth =
             copy.keepsParents
             ? base.count
-            : ContextPath.parts(of: top).count - (path == top && status.kind != .directory ? 1 : 0)
+            : BuildContextPath.normalizedComponents(of: top).count - (path == top && status.kind != .directory ? 1 : 0)
           let relative = parts.dropFirst(depth).joined(separator: "/")
           if !relative.isEmpty, excludes.ignores(relative) {
             return excludes.mayHaveExceptions(below: relative)
@@ -65,7 +65,7 @@ struct SourceTree {
       let script =
         #"cd "$1"; to=$2; shift 2; tar -c --no-recursion "$@" | tar -x --numeric-owner -C "$to""#
       for start in stride(from: 0, to: list.count, by: 400) {
-        try Tool.shell(
+        try ToolRunner.runShellScript(
           script, [([root] + base).joined(separator: "/"), target] + list[start...].prefix(400))
       }
     }
@@ -83,18 +83,18 @@ struct SourceTree {
   }
 
   /// Returns the paths that a source names. A path ends early at a link.
-  func matches(_ source: String) throws -> [String] {
+  func matchingPaths(_ source: String) throws -> [String] {
     var (paths, hasWildcard) = ([""], false)
-    for part in ContextPath.parts(of: source) {
+    for part in BuildContextPath.normalizedComponents(of: source) {
       let pattern = part.contains(where: "*?[\\".contains) ? try IgnoreRules("/" + part) : nil
       hasWildcard = hasWildcard || pattern != nil
       paths = try paths.flatMap { path -> [String] in
         if try isLink(path) { return [path] }
-        guard try status(path).kind == .directory else { return [] }
+        guard try fileStatus(path).kind == .directory else { return [] }
         guard part == "**" else {
           return try Files.list("\(root)/\(path)").sorted().filter {
-            $0.hasBytes(of: part) || pattern?.ignores($0) == true
-          }.map { Self.join(path, $0) }
+            $0.hasSameBytes(of: part) || pattern?.ignores($0) == true
+          }.map { Self.joinPath(path, $0) }
         }
         var directories: [String] = []
         try walk(path) { below, status in
@@ -114,17 +114,17 @@ struct SourceTree {
   private func walk(_ top: String, visit: (String, FileStatus) throws -> Bool) throws {
     var stack = [top]
     while let path = stack.popLast() {
-      let status = try status(path)
+      let status = try fileStatus(path)
       guard try visit(path, status), status.kind == .directory else { continue }
-      stack += try Files.list("\(root)/\(path)").sorted(by: >).map { Self.join(path, $0) }
+      stack += try Files.list("\(root)/\(path)").sorted(by: >).map { Self.joinPath(path, $0) }
     }
   }
 
-  private func status(_ path: String) throws -> FileStatus {
+  private func fileStatus(_ path: String) throws -> FileStatus {
     try Files.status("\(root)/\(path)", followLinks: false)
   }
-  private func isLink(_ path: String) throws -> Bool { try status(path).kind == .link }
-  private static func join(_ path: String, _ name: String) -> String {
+  private func isLink(_ path: String) throws -> Bool { try fileStatus(path).kind == .link }
+  private static func joinPath(_ path: String, _ name: String) -> String {
     path.isEmpty ? name : "\(path)/\(name)"
   }
 }

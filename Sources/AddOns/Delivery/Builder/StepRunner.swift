@@ -28,13 +28,13 @@ struct StepRunner {
   /// Returns the ID of the new image.
   func run() throws -> String {
     switch step.action {
-    case nil: try cached([]) { try build([]) }
+    case nil: try cachedImageID([]) { try buildImage([]) }
     case .run(let action): try run(action)
-    case .copy(let action): try copy(action)
+    case .copy(let action): try runCopy(action)
     }
   }
 
-  private func run(_ action: BuildStep.Run) throws -> String {
+  private func run(_ action: BuildStep.RunInstruction) throws -> String {
     var (run, inputs) = (action, [action.script ?? "", "\(action.isOffline)"])
     var flags = run.arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
     for (index, mount) in run.mounts.enumerated() {
@@ -48,25 +48,25 @@ struct StepRunner {
         flags.append("--secret=id=\(id),src=\(file)")
       }
     }
-    return try cached(run.instructions + flags + inputs) {
+    return try cachedImageID(run.instructions + flags + inputs) {
       if let script = run.script {
         try Files.replace("/work/script", with: Bytes(script), mode: 0o755)
         // Unlike a volume, a secret leaves no mount point in the layer.
         flags.append("--secret=id=.script,src=/work/script")
         run.mounts.append([
-          "type": "secret", "id": ".script", "target": BuildStep.Run.scriptPath, "mode": "0755",
+          "type": "secret", "id": ".script", "target": BuildStep.RunInstruction.scriptPath, "mode": "0755",
         ])
       }
       let isolation = ["unshare", "-n", "sh", "-ec", #"ip link set lo up; exec "$@""#, "sh"]
       let directory = try copyWritableMounts(of: &run)
-      return try build(
+      return try buildImage(
         run.instructions, in: directory, flags: flags, under: run.isOffline ? isolation : [])
     }
   }
 
   /// Returns a context with copies for the bind mounts, if one is writable. Docker discards such
   /// writes, but buildah would apply them to the context or to the cached image.
-  private func copyWritableMounts(of run: inout BuildStep.Run) throws -> String? {
+  private func copyWritableMounts(of run: inout BuildStep.RunInstruction) throws -> String? {
     let binds = run.mounts.enumerated().filter {
       $1["type"] == "bind" && ($1["from"] == nil || $1["rw"] != nil)
     }
@@ -75,11 +75,11 @@ struct StepRunner {
     try Files.makeDirectory(Self.staging, mode: 0o755)
     for (index, mount) in binds {
       let container = try mount["from"].map {
-        try Tool.output(of: cache.buildah + ["from", "--pull-never", $0])
+        try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
       }
       let root =
-        try container.map { try Tool.output(of: cache.buildah + ["mount", $0]) } ?? context.root
-      try Tool.run(["cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)"])
+        try container.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) } ?? context.root
+      try ToolRunner.run(["cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)"])
       (run.mounts[index]["from"], run.mounts[index]["source"]) = (nil, "./\(index)")
     }
     return Self.staging
@@ -88,10 +88,10 @@ struct StepRunner {
   /// Runs the parent's `ONBUILD` instructions, which may read any file of the context.
   func runTriggers(arguments: [String: String]) throws -> String {
     let flags = arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
-    return try cached(flags + [context.digest(of: [""])]) { try build([], flags: flags) }
+    return try cachedImageID(flags + [context.digest(of: [""])]) { try buildImage([], flags: flags) }
   }
 
-  private func copy(_ action: BuildStep.Copy) throws -> String {
+  private func runCopy(_ action: BuildStep.CopyInstruction) throws -> String {
     var copy = action
     copy.from = try copy.from.map(resolve)
     try Files.removeTree(Self.staging)
@@ -100,29 +100,29 @@ struct StepRunner {
       [copy.instruction(copying: []), copy.mode ?? "", "\(copy.keepsParents)"] + copy.excludes
     switch copy.source {
     case .document(let written, let content):
-      let name = ContextPath.parts(of: written).last ?? "file"
+      let name = BuildContextPath.normalizedComponents(of: written).last ?? "file"
       try Files.replace("\(Self.staging)/\(name)", with: Bytes(content), mode: 0o644)
-      return try cached(settings + [name, content]) { try build(copy, staged: [name]) }
+      return try cachedImageID(settings + [name, content]) { try buildCopyLayer(copy, staged: [name]) }
     case .url(let url, let expected):
-      let name = ContextPath.parts(of: String(url.prefix { $0 != "?" && $0 != "#" })).last ?? "file"
+      let name = BuildContextPath.normalizedComponents(of: String(url.prefix { $0 != "?" && $0 != "#" })).last ?? "file"
       // Without a checksum, only the content shows whether the cached layer is current.
       let checksum = try expected ?? download(url, as: name)
-      return try cached(settings + [url, checksum]) {
+      return try cachedImageID(settings + [url, checksum]) {
         let found = expected == nil ? checksum : try download(url, as: name)
         guard found == checksum else {
           throw BuildFailure("the download has the checksum \(found), not \(checksum)")
         }
-        return try build(copy, staged: [name])
+        return try buildCopyLayer(copy, staged: [name])
       }
     case .paths(let paths):
-      return try cached(settings + paths + [copy.from ?? context.digest(of: paths)]) {
-        try build(copy, paths: paths)
+      return try cachedImageID(settings + paths + [copy.from ?? context.digest(of: paths)]) {
+        try buildCopyLayer(copy, paths: paths)
       }
     }
   }
 
   private func download(_ url: String, as name: String) throws -> String {
-    try Tool.run([
+    try ToolRunner.run([
       "curl", "-fsSLg", "--proto", "=http,https", "--output", "\(Self.staging)/\(name)", "--url",
       url,
     ])
@@ -130,56 +130,56 @@ struct StepRunner {
     return try SourceTree(root: Self.staging).checksum(of: name)
   }
 
-  private func build(_ copy: BuildStep.Copy, paths: [String]) throws -> String {
+  private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, paths: [String]) throws -> String {
     guard let from = copy.from else {
       if copy.needsSelection {
-        return try build(copy, staged: context.select(paths, for: copy, into: Self.staging))
+        return try buildCopyLayer(copy, staged: context.select(paths, for: copy, into: Self.staging))
       }
       // buildah fails for a wildcard without a match, which Docker uses for optional files.
-      let present = try paths.filter { try !context.matches($0).isEmpty }.map {
-        "./" + ContextPath.parts(of: $0).joined(separator: "/")
+      let present = try paths.filter { try !context.matchingPaths($0).isEmpty }.map {
+        "./" + BuildContextPath.normalizedComponents(of: $0).joined(separator: "/")
       }
       if let image = try unpackedImage(of: paths, for: copy) {
         var plain = copy
         (plain.from, plain.unpacks) = (image, false)
-        return try build([plain.instruction(copying: ["."])])
+        return try buildImage([plain.instruction(copying: ["."])])
       }
       return try present.isEmpty
-        ? build(copy, staged: ["."]) : build([copy.instruction(copying: present)])
+        ? buildCopyLayer(copy, staged: ["."]) : buildImage([copy.instruction(copying: present)])
     }
-    guard copy.needsSelection else { return try build([copy.instruction(copying: paths)]) }
+    guard copy.needsSelection else { return try buildImage([copy.instruction(copying: paths)]) }
     // The selection becomes an image, because only a copy from an image keeps the files' owners.
     let containers = try [from, "scratch"].map {
-      try Tool.output(of: cache.buildah + ["from", "--pull-never", $0])
+      try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
     }
-    let roots = try containers.map { try Tool.output(of: cache.buildah + ["mount", $0]) }
+    let roots = try containers.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) }
     let selected = try SourceTree(root: roots[0]).select(paths, for: copy, into: roots[1])
-    if let mode = copy.symbolicMode { try Tool.run(["chmod", "-R", "--", mode, roots[1]]) }
+    if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, roots[1]]) }
     var plain = copy
-    plain.from = try Tool.output(of: cache.buildah + ["commit", "--quiet", containers[1]])
-    return try build([plain.instruction(copying: selected)])
+    plain.from = try ToolRunner.output(of: cache.buildah + ["commit", "--quiet", containers[1]])
+    return try buildImage([plain.instruction(copying: selected)])
   }
 
   /// Returns an image with the sources of `ADD --chown`, if one of them is an archive. buildah
   /// would keep the owners that the archive names.
-  private func unpackedImage(of paths: [String], for copy: BuildStep.Copy) throws -> String? {
+  private func unpackedImage(of paths: [String], for copy: BuildStep.CopyInstruction) throws -> String? {
     guard copy.unpacks, copy.owner != nil else { return nil }
-    let sources = try paths.flatMap(context.matches).map { "\(context.root)/\($0)" }
+    let sources = try paths.flatMap(context.matchingPaths).map { "\(context.root)/\($0)" }
     let files = sources.filter { (try? Files.status($0).kind) == .file }
     guard !files.isEmpty else { return nil }
-    let container = try Tool.output(of: cache.buildah + ["from", "scratch"])
-    try Tool.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
-    let names = try Files.list(Tool.output(of: cache.buildah + ["mount", container]))
-    if Set(names).isSuperset(of: files.compactMap { ContextPath.parts(of: $0).last }) { return nil }
-    return try Tool.output(of: cache.buildah + ["commit", "--quiet", container])
+    let container = try ToolRunner.output(of: cache.buildah + ["from", "scratch"])
+    try ToolRunner.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
+    let names = try Files.list(ToolRunner.output(of: cache.buildah + ["mount", container]))
+    if Set(names).isSuperset(of: files.compactMap { BuildContextPath.normalizedComponents(of: $0).last }) { return nil }
+    return try ToolRunner.output(of: cache.buildah + ["commit", "--quiet", container])
   }
 
-  private func build(_ copy: BuildStep.Copy, staged paths: [String]) throws -> String {
-    if let mode = copy.symbolicMode { try Tool.run(["chmod", "-R", "--", mode, Self.staging]) }
-    return try build([copy.instruction(copying: paths)], in: Self.staging)
+  private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, staged paths: [String]) throws -> String {
+    if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, Self.staging]) }
+    return try buildImage([copy.instruction(copying: paths)], in: Self.staging)
   }
 
-  private func cached(_ inputs: [String], make: () throws -> String) throws -> String {
+  private func cachedImageID(_ inputs: [String], make: () throws -> String) throws -> String {
     let (id, isCached) = try cache.image(
       for: [parent] + step.settings + inputs, isReusable: usesCache
     ) {
@@ -193,7 +193,7 @@ struct StepRunner {
   /// Builds an image in Docker format, which preserves `HEALTHCHECK`, `SHELL` and `ONBUILD`. The
   /// history is omitted: on a base without one, buildah would write a history that is too short,
   /// and nothing could be built on the result.
-  private func build(
+  private func buildImage(
     _ instructions: [String], in directory: String? = nil, flags: [String] = [],
     under prefix: [String] = []
   ) throws -> String {
@@ -204,7 +204,7 @@ struct StepRunner {
       "--identity-label=false",
       "--ignorefile=/dev/null", "--iidfile=/tmp/id", "--file=/tmp/Dockerfile",
     ]
-    try Tool.shell(
+    try ToolRunner.runShellScript(
       Self.withoutProgress, prefix + cache.buildah + fixed + flags + [directory ?? context.root])
     return try Files.read("/tmp/id").text.split(byte: ":").suffix(1).joined()
   }

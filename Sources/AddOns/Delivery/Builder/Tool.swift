@@ -2,8 +2,8 @@ import Base
 import Linux
 
 /// Runs the programs of the toolbox in a build pod.
-enum Tool {
-  struct Exit: Error, CustomStringConvertible {
+enum ToolRunner {
+  struct ExitError: Error, CustomStringConvertible {
     let code: Int32
     var description: String { "failed with exit code \(code)" }
   }
@@ -17,17 +17,17 @@ enum Tool {
     return String(try Files.read("/tmp/output").text.trimmed)
   }
 
-  static func shell(_ script: String, _ arguments: [String]) throws {
+  static func runShellScript(_ script: String, _ arguments: [String]) throws {
     try run(["sh", "-euo", "pipefail", "-c", script, "sh"] + arguments)
   }
 
   private static func run(_ command: [String], output: Int32) throws {
-    guard let path = Process.find(command[0], path: Machine.environmentValue("PATH") ?? "") else {
+    guard let path = Process.findExecutable(command[0], path: Machine.environmentValue("PATH") ?? "") else {
       throw BuildFailure("the toolbox does not contain \(command[0])")
     }
     var program = ProcessSpecification(path, Array(command.dropFirst()))
     program.descriptors = [nil, output, 1]
     let code = try Process.spawn(program).wait().shellCode
-    guard code == 0 else { throw Exit(code: Int32(code)) }
+    guard code == 0 else { throw ExitError(code: Int32(code)) }
   }
 }

@@ -26,7 +26,7 @@ extension APIClient {
   ) async throws -> BuildResult {
     _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(spec.repository)")
     let job = try await startBuild(of: spec, in: namespace, progress: progress)
-    let run: StepRun?
+    let run: StepJobState?
     do {
       run = try await followStep(job, report: progress) { pod, container in
         guard container == "receive" else { return }
@@ -46,9 +46,9 @@ extension APIClient {
   }
 
   /// Reads the toolbox, and throws if the add-on `pipelines` is not enabled.
-  public func toolbox() async throws -> Toolbox {
+  public func fetchToolbox() async throws -> BuildToolsImage {
     do {
-      if let found = try await get(Toolbox.address.path).flatMap(Toolbox.init) { return found }
+      if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) { return found }
     } catch {
       // The permission to read the toolbox exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
@@ -62,11 +62,11 @@ extension APIClient {
     async throws
     -> ObjectAddress
   {
-    let toolbox = try await toolbox()
+    let toolbox = try await fetchToolbox()
     var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
-      "build", containers: [toolbox.receiver, toolbox.builder(of: sent, namespace: namespace)])
+      "build", containers: [toolbox.receiver, toolbox.builderContainer(of: sent, namespace: namespace)])
     step.timeoutSeconds = 3600
     let account = try await get(
       ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: "default").path)
@@ -75,15 +75,15 @@ extension APIClient {
     do {
       let claim = toolbox.cacheClaim(in: namespace)
       let found = try await get(claim.path)
-      if found == nil { try await perform(toolbox.creatingCache(in: namespace)) }
+      if found == nil { try await perform(toolbox.cacheCreationWrite(in: namespace)) }
       if found?.isBeingDeleted != true { step.cacheClaim = claim.name }
     } catch {
       progress("building without a cache: \(error)")
     }
-    let name = "build-" + String(Machine.randomWord() >> 24, radix: 36)
+    let name = "build-" + String(Machine.randomUInt64() >> 24, radix: 36)
     let job = ObjectAddress("batch/v1", "Job", namespace: namespace, name: name)
     // The TTL deletes the Job if this process is killed.
-    let fields = step.fields(with: toolbox).merging(["spec": ["ttlSecondsAfterFinished": 300]])
+    let fields = step.jobFields(with: toolbox).merging(["spec": ["ttlSecondsAfterFinished": 300]])
     try await perform(.create(job, fields))
     return job
   }

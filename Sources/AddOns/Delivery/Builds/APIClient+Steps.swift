@@ -13,7 +13,7 @@ extension APIClient {
   public func followStep(
     _ job: ObjectAddress, report: (String) -> Void,
     prepare: (_ pod: String, _ container: String) async throws -> Void = { _, _ in }
-  ) async throws -> StepRun? {
+  ) async throws -> StepJobState? {
     let pods = ObjectAddress("v1", "Pod", namespace: job.namespace, name: "").collectionPath
     let events = ObjectAddress("v1", "Event", namespace: job.namespace, name: "").collectionPath
     let paths = [
@@ -22,9 +22,9 @@ extension APIClient {
       "\(events)?fieldSelector=type%3DWarning,involvedObject.name%3D\(job.name)",
     ]
     var reported: Set<String> = []
-    for try await objects in snapshots(of: paths) {
+    for try await objects in watchSnapshots(of: paths) {
       guard let found = objects[0].first else { return nil }
-      let run = StepRun(job: found, pods: objects[1])
+      let run = StepJobState(job: found, pods: objects[1])
       let pod = "\(pods)/\(run.podName ?? "")"
       for container in run.startedContainers where reported.insert(pod + container).inserted {
         try await prepare(pod, container)
@@ -41,7 +41,7 @@ extension APIClient {
 
   private func streamLog(_ path: String, to report: (String) -> Void) async {
     do {
-      for try await line in lines(of: path) { report(line) }
+      for try await line in streamLines(of: path) { report(line) }
     } catch {
       report("the log stream was interrupted: \(error)")
     }

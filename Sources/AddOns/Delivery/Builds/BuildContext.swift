@@ -23,25 +23,25 @@ public struct BuildContext {
   public init(directory: String, dockerfile: String, inline: String? = nil) throws {
     let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(directory)/\(dockerfile)"
     self.directory = directory
-    self.dockerfile = try inline.map { Bytes($0) } ?? reading(path) { try Files.read($0) }
+    self.dockerfile = try inline.map { Bytes($0) } ?? withPathInErrors(path) { try Files.read($0) }
     _ = try Dockerfile(self.dockerfile.text)
-    rules = try Self.rules(in: directory, dockerfile: path)
-    add(TarWriter.directory(TarPath("secrets"), mode: 0o700))
-    add(TarWriter.directory(TarPath("source"), mode: 0o755))
+    rules = try Self.loadIgnoreRules(in: directory, dockerfile: path)
+    add(TarWriter.directoryHeader(TarPath("secrets"), mode: 0o700))
+    add(TarWriter.directoryHeader(TarPath("source"), mode: 0o755))
     try addContents(of: "")
   }
 
-  static func rules(in directory: String, dockerfile: String) throws -> IgnoreRules {
+  static func loadIgnoreRules(in directory: String, dockerfile: String) throws -> IgnoreRules {
     let files = [
       dockerfile + ".dockerignore", directory + "/.containerignore", directory + "/.dockerignore",
     ]
     return try files.first(where: Files.exists).map { path in
-      try reading(path) { try IgnoreRules(Files.read($0).text) }
+      try withPathInErrors(path) { try IgnoreRules(Files.read($0).text) }
     } ?? IgnoreRules("")
   }
 
   public mutating func addSecret(_ id: String, file: String) throws {
-    try addSecret(id, reading(file) { try Files.read($0) })
+    try addSecret(id, withPathInErrors(file) { try Files.read($0) })
   }
 
   public mutating func addSecret(_ id: String, variable: String, in environment: [String: String])
@@ -57,17 +57,17 @@ public struct BuildContext {
     guard BuildSpec.isSecretID(id) else {
       throw BuildFailure("the secret ID \"\(id)\" must consist of letters, digits and -_.")
     }
-    add(Self.entry("secrets/" + id, content))
+    add(Self.tarEntry("secrets/" + id, content))
   }
 
   /// The complete archive. The Dockerfile comes last, so that an incomplete upload is not built.
   var archive: [APIClient.InputPart] {
-    let ending = Bytes(joining: [Self.entry("Dockerfile", dockerfile), TarWriter.endOfArchive])
+    let ending = Bytes(joining: [Self.tarEntry("Dockerfile", dockerfile), TarWriter.endOfArchive])
     return parts + [{ ending }]
   }
 
-  private static func entry(_ name: String, _ content: Bytes) -> Bytes {
-    let frame = TarWriter.file(TarPath(name), sizeBytes: Int64(content.count), mode: 0o600)
+  private static func tarEntry(_ name: String, _ content: Bytes) -> Bytes {
+    let frame = TarWriter.fileHeaderAndPadding(TarPath(name), sizeBytes: Int64(content.count), mode: 0o600)
     return Bytes(joining: [frame.header, content, frame.padding])
   }
 
@@ -76,18 +76,18 @@ public struct BuildContext {
   /// Adds a directory's contents. `prefix` is empty, or the relative path of a subdirectory with a
   /// trailing slash.
   private mutating func addContents(of prefix: String) throws {
-    for name in try reading("\(directory)/\(prefix)", { try Files.list($0) }).sorted() {
+    for name in try withPathInErrors("\(directory)/\(prefix)", { try Files.list($0) }).sorted() {
       let relative = prefix + name
       let isIgnored = rules.ignores(relative)
       if isIgnored, !rules.mayHaveExceptions(below: relative) { continue }
       let (path, entry) = ("\(directory)/\(relative)", TarPath("source/" + relative))
-      let status = try reading(path) { try Files.status($0, followLinks: false) }
+      let status = try withPathInErrors(path) { try Files.status($0, followLinks: false) }
       if status.kind == .directory {
         // The receiver has no capability to write to a read-only directory.
-        if !isIgnored { add(TarWriter.directory(entry, mode: status.mode & 0o777 | 0o700)) }
+        if !isIgnored { add(TarWriter.directoryHeader(entry, mode: status.mode & 0o777 | 0o700)) }
         try addContents(of: relative + "/")
       } else if status.kind == .link, !isIgnored {
-        add(TarWriter.link(entry, to: try reading(path, Files.linkTarget)))
+        add(TarWriter.symbolicLinkHeader(entry, to: try withPathInErrors(path, Files.linkTarget)))
       } else if status.kind == .file, !isIgnored {
         try add(file: path, status, as: entry)
       }
@@ -103,12 +103,12 @@ public struct BuildContext {
           + "or \(Self.gibibytesMax) GiB; "
           + "exclude unneeded files in .dockerignore")
     }
-    let frame = TarWriter.file(entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)
+    let frame = TarWriter.fileHeaderAndPadding(entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)
     add(frame.header)
     for offset in stride(from: 0, to: status.size, by: Int(Self.partBytes)) {
       let count = Int(min(Self.partBytes, status.size - offset))
       parts.append {
-        let part = try reading(path) { try Files.open($0, .read).read(count, at: offset) }
+        let part = try withPathInErrors(path) { try Files.open($0, .read).read(count, at: offset) }
         guard part.count == count else {
           throw BuildFailure(
             "\(path) was truncated during the upload of the build context; run the build again")
@@ -123,7 +123,7 @@ public struct BuildContext {
 }
 
 /// Calls `read`, and adds the path to any error that it throws.
-private func reading<Value>(_ path: String, _ read: (String) throws -> Value) throws -> Value {
+private func withPathInErrors<Value>(_ path: String, _ read: (String) throws -> Value) throws -> Value {
   do {
     return try read(path)
   } catch {

@@ -67,9 +67,9 @@ final class GatewayExchange: ChannelDelegate {
       self.request = request
       pod?.pauseReading()
       gateway.authorize(request, of: self)
-    case .body(let part): request?.write(part, into: &body)
+    case .body(let part): request?.writeBodyPart(part, into: &body)
     case .end:
-      request?.write(nil, into: &body)
+      request?.writeBodyPart(nil, into: &body)
       isRequestComplete = true
     case .failed(let error): reject(.init(error.status, "the request is malformed"))
     case .response: preconditionFailure("a server's parser reads requests")

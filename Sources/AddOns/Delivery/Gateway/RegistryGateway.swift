@@ -72,7 +72,7 @@ public final class RegistryGateway {
     Task(executorPreference: loop) { [client, secret] in
       do {
         let reviews = "/apis/authentication.k8s.io/v1/tokenreviews"
-        try request.authorize(by: try await client.create(request.review(), in: reviews))
+        try request.authorize(by: try await client.create(request.makeTokenReview(), in: reviews))
         let encoded = try await client.get(secret.path)?["data"]?["password"]?.string
         guard let password = encoded.flatMap(Base64.decode) else {
           throw APIFailure("the registry add-on is not enabled; run: keelson addon enable registry")

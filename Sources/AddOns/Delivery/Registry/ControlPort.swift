@@ -7,20 +7,20 @@ import Linux
 import Transport
 
 /// Serves `POST /collect` over HTTPS, only to cluster administrators.
-final class ControlPort: PlainHTTPDelegate {
+final class RegistryAdminServer: PlainHTTPDelegate {
   private let collector: RegistryGarbageCollector
   private var server: HTTPServer?
 
   init(collector: RegistryGarbageCollector, loop: EventLoop, logger: Logger) throws {
     self.collector = collector
-    let certificates = PodLayout.certificates
+    let certificates = RegistryMountPaths.certificates
     let credentials = TLSCredentials(
       certificateFile: certificates + "/serving.crt", privateKeyFile: certificates + "/serving.key")
     let tls = try TLSContext(
       .server(credentials, trustedFile: certificates + "/ca.crt", protocols: ["http/1.1"]))
     server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: HTTPServerLimits())
     try server?.listen(
-      on: SocketAddress(.anyV4, port: ServerRole.controlPort), settings: ChannelSettings(tls: tls))
+      on: SocketAddress(.anyV4, port: RegistryServerRole.controlPort), settings: ChannelSettings(tls: tls))
   }
 
   func close() { server?.close() }

@@ -22,12 +22,12 @@ public struct RegistryClient: Sendable {
   /// `tls` names the cluster's CA and the caller's certificate.
   public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
-    authorization = Bytes("Basic " + Base64.encode(Bytes("\(ServerRole.user):\(password)")))
+    authorization = Bytes("Basic " + Base64.encode(Bytes("\(RegistryServerRole.user):\(password)")))
   }
 
   /// Triggers a garbage collection, and returns a summary of what was removed.
   public func collectGarbage() async throws -> String {
-    try await send("POST", "\(Self.origin):\(ServerRole.controlPort)/collect").body.text
+    try await send("POST", "\(Self.origin):\(RegistryServerRole.controlPort)/collect").body.text
   }
 
   /// Pushes an image from the directory under the path and tag of `name`. Blobs that the repository
@@ -39,10 +39,10 @@ public struct RegistryClient: Sendable {
     for digest in image.layers + [image.id] {
       let known = try await send("HEAD", "\(repository)/blobs/\(digest)")
       if known.status != .ok {
-        try await upload(directory.blob(digest), as: digest, to: repository)
+        try await upload(directory.blobPath(digest), as: digest, to: repository)
       }
     }
-    let manifest = try Files.read(directory.blob(image.manifest))
+    let manifest = try Files.read(directory.blobPath(image.manifest))
     let type = try JSONValue(parsing: manifest)["mediaType"]?.string ?? ImageManifest.mediaType
     try await send("PUT", "\(repository)/manifests/\(name.version)", body: manifest, as: type)
   }
@@ -51,13 +51,13 @@ public struct RegistryClient: Sendable {
   /// blob in chunks").
   private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
   {
-    func next(after response: HTTPResponse) -> String { response.fields["location"]?.text ?? "" }
+    func nextUploadURL(after response: HTTPResponse) -> String { response.fields["location"]?.text ?? "" }
     let file = try Files.open(path, .read)
     var response = try await send("POST", repository + "/blobs/uploads/")
     while case let part = try file.read(Self.partBytes), !part.isEmpty {
-      response = try await send("PATCH", next(after: response), body: part)
+      response = try await send("PATCH", nextUploadURL(after: response), body: part)
     }
-    try await send("PUT", "\(next(after: response))&digest=\(digest)")
+    try await send("PUT", "\(nextUploadURL(after: response))&digest=\(digest)")
   }
 
   /// Sends a request. Throws for an error status, except for HEAD, whose response has no error

@@ -13,9 +13,9 @@ final class RegistryGarbageCollector {
   /// On success, a summary of what was removed.
   typealias Outcome = Result<String, any Error>
 
-  weak var writer: ServerProcess?
+  weak var writer: RegistryServerProcess?
   private let storage: RegistryStorage
-  private let retention: Retention
+  private let retention: RetentionPolicy
   private let loop: EventLoop
   private let logger: Logger
   private var completions: [(Outcome) -> Void] = []
@@ -23,7 +23,7 @@ final class RegistryGarbageCollector {
   private static let timeout = Duration.seconds(30)
   private static let retryDelay = Duration.milliseconds(2)
 
-  init(storage: RegistryStorage, retention: Retention, loop: EventLoop, logger: Logger) {
+  init(storage: RegistryStorage, retention: RetentionPolicy, loop: EventLoop, logger: Logger) {
     self.storage = storage
     self.retention = retention
     self.loop = loop
@@ -33,16 +33,16 @@ final class RegistryGarbageCollector {
   /// Collects garbage as soon as it is safe. Calls before that time share one collection.
   func collect(completion: @escaping (Outcome) -> Void) {
     completions.append(completion)
-    if completions.count == 1 { attempt(until: Machine.now() + Self.timeout) }
+    if completions.count == 1 { attemptCollection(until: Machine.now() + Self.timeout) }
   }
 
-  private func attempt(until deadline: Instant) {
+  private func attemptCollection(until deadline: Instant) {
     do {
-      if let summary = try collectIfSafe() { return finish(.success(summary)) }
+      if let summary = try collectIfSafe() { return finishCollection(.success(summary)) }
       guard Machine.now() < deadline else { throw RegistryError.busy }
-      _ = loop.schedule(after: Self.retryDelay) { [self] in attempt(until: deadline) }
+      _ = loop.schedule(after: Self.retryDelay) { [self] in attemptCollection(until: deadline) }
     } catch {
-      finish(.failure(error))
+      finishCollection(.failure(error))
     }
   }
 
@@ -56,13 +56,13 @@ final class RegistryGarbageCollector {
     guard writer.requests.isComplete else { throw RegistryError.incompleteLog }
     let (pausedAt, now) = (Machine.now(), Machine.wallTime())
     let inventory = try storage.inventory()
-    let garbage = inventory.garbage(under: retention, inUse: writer.requests.digestsInUse, at: now)
+    let garbage = inventory.unusedDigests(under: retention, inUse: writer.requests.digestsInUse, at: now)
     let freedBytes = try storage.remove(garbage)
     return "removed \(garbage.count) of \(inventory.blobs.count) blobs, \(freedBytes >> 10) KiB; "
       + "pushes were paused for \((Machine.now() - pausedAt).milliseconds) ms"
   }
 
-  private func finish(_ outcome: Outcome) {
+  private func finishCollection(_ outcome: Outcome) {
     let outcome = Result { try writer?.resume() }.flatMap { _ in outcome }
     switch outcome {
     case .success(let summary): logger.info(summary)

@@ -6,15 +6,15 @@ import Linux
 
 /// The init process of the registry's container. It runs the reader and the writer, restarts them
 /// when their certificate is renewed, and collects garbage.
-public final class RegistryPod {
+public final class RegistrySupervisor {
   private let loop: EventLoop
   private let logger: Logger
-  private let storage = RegistryStorage(PodLayout.storage)
+  private let storage = RegistryStorage(RegistryMountPaths.storage)
   private let collector: RegistryGarbageCollector
   private let password: Bytes
-  private var servers: [ServerRole: ServerProcess] = [:]
+  private var servers: [RegistryServerRole: RegistryServerProcess] = [:]
   /// The servers that were sent SIGTERM and are finishing their requests.
-  private var terminating: Set<ServerRole> = []
+  private var terminating: Set<RegistryServerRole> = []
   private var restartTimer: LoopTimer?
   private var isStopping = false
   private var failure: (any Error)?
@@ -24,10 +24,10 @@ public final class RegistryPod {
   private static let debounceDelay = Duration.milliseconds(500)
 
   /// Throws if the password cannot be read, as outside of the add-on's pod.
-  public init(retention: Retention, loop: EventLoop, logger: Logger) throws {
+  public init(retention: RetentionPolicy, loop: EventLoop, logger: Logger) throws {
     self.loop = loop
     self.logger = logger
-    password = try Files.read(PodLayout.password)
+    password = try Files.read(RegistryMountPaths.password)
     collector = RegistryGarbageCollector(
       storage: storage, retention: retention, loop: loop, logger: logger)
   }
@@ -36,16 +36,16 @@ public final class RegistryPod {
   /// collected only on demand.
   public func run(collectingEvery interval: Duration?) throws {
     // A pod that was deleted by force may still be writing.
-    let lock = try Files.open(PodLayout.storage, [.read, .directory])
+    let lock = try Files.open(RegistryMountPaths.storage, [.read, .directory])
     try lock.lock()
     Signal.pipe.ignore()
-    let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: received)
+    let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: handleSignal)
     let watch = try DirectoryWatchSource(loop: loop) { [self] _ in certificatesChanged() }
-    _ = try watch.add(PodLayout.certificates)
-    let port = try ControlPort(collector: collector, loop: loop, logger: logger)
-    try start(.reader)
-    try hashPassword()
-    try start(.writer)
+    _ = try watch.addWatch(RegistryMountPaths.certificates)
+    let port = try RegistryAdminServer(collector: collector, loop: loop, logger: logger)
+    try startServer(.reader)
+    try writePasswordHash()
+    try startServer(.writer)
     let schedule = interval.map {
       loop.scheduleRepeating(every: $0) { [collector] in collector.collect { _ in } }
     }
@@ -60,21 +60,21 @@ public final class RegistryPod {
 
   /// Writes the password hash with a low cost: the writer checks it for each request, and the
   /// password is random.
-  private func hashPassword() throws {
-    let input = try Files.open(PodLayout.password, .read)
+  private func writePasswordHash() throws {
+    let input = try Files.open(RegistryMountPaths.password, .read)
     var specification = ProcessSpecification(
-      "/usr/bin/htpasswd", ["-ciB", "-C", "4", PodLayout.passwordHash, ServerRole.user])
+      "/usr/bin/htpasswd", ["-ciB", "-C", "4", RegistryMountPaths.passwordHash, RegistryServerRole.user])
     specification.descriptors = [input.rawValue, nil, StandardStream.error.rawValue]
     let status = try Process.spawn(specification).wait().shellCode
     try input.close()
     guard status == 0 else { throw RegistryError.programFailed("htpasswd", status: status) }
   }
 
-  private func start(_ role: ServerRole) throws {
+  private func startServer(_ role: RegistryServerRole) throws {
     if role == .writer { repairStorage() }
-    let file = "\(PodLayout.scratch)/\(role.rawValue).json"
+    let file = "\(RegistryMountPaths.scratch)/\(role.rawValue).json"
     try Files.replace(file, with: Bytes(role.configuration(secret: password.text).text()))
-    servers[role] = try ServerProcess(
+    servers[role] = try RegistryServerProcess(
       configurationFile: file, storage: storage, loop: loop, logger: logger.named(role.rawValue))
     collector.writer = servers[.writer]
   }
@@ -97,10 +97,10 @@ public final class RegistryPod {
 
   // MARK: - Events
 
-  private func received(_ signal: Signal) {
-    if signal == .child { return stoppingOnFailure(reap) }
+  private func handleSignal(_ signal: Signal) {
+    if signal == .child { return runOrStopOnFailure(reapExitedServers) }
     isStopping = true
-    stoppingOnFailure(terminateServers)
+    runOrStopOnFailure(terminateServers)
   }
 
   /// docker-registry reads its certificate and its CAs only when it starts.
@@ -108,7 +108,7 @@ public final class RegistryPod {
     if let restartTimer { loop.cancel(restartTimer) }
     restartTimer = loop.schedule(after: Self.debounceDelay) { [self] in
       logger.info("certificates changed; restarting the registry servers")
-      stoppingOnFailure(terminateServers)
+      runOrStopOnFailure(terminateServers)
     }
   }
 
@@ -118,20 +118,20 @@ public final class RegistryPod {
     }
   }
 
-  private func reap() throws {
+  private func reapExitedServers() throws {
     for (role, server) in servers {
-      guard let exit = try server.process.poll() else { continue }
+      guard let exit = try server.process.reapIfExited() else { continue }
       try server.readLog()
       servers[role] = nil
       guard terminating.remove(role) != nil else {
         throw RegistryError.programFailed(
           "the registry \(role.rawValue) process", status: exit.shellCode)
       }
-      if !isStopping { try start(role) }
+      if !isStopping { try startServer(role) }
     }
   }
 
-  private func stoppingOnFailure(_ work: () throws -> Void) {
+  private func runOrStopOnFailure(_ work: () throws -> Void) {
     do {
       try work()
     } catch {

@@ -13,18 +13,18 @@ extension RegistryStorage {
   /// Repairs the incomplete files of a killed writer, and returns their paths. No writer may be
   /// running.
   func repair() throws -> [String] {
-    let links = try links().filter { Files.exists($0.link) }
+    let links = try linkDirectories().filter { Files.exists($0.link) }
     var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }
-    for tag in try tags() where try isEmpty(currentLink(of: tag)) {
+    for tag in try tagDirectories() where try isEmpty(currentLinkPath(of: tag)) {
       // The server adds to a tag's history just before it moves the tag.
-      torn += try history(of: tag).suffix(1).map { (currentLink(of: tag), $0.digest) }
+      torn += try history(of: tag).suffix(1).map { (currentLinkPath(of: tag), $0.digest) }
     }
     for (link, digest) in torn {
       try Files.replace(link, with: Bytes(digest.description), mode: 0o644)
     }
     // A blob gets its first link only when it is complete.
     let linked = Set(links.map(\.digest))
-    let partial = try blobs().filter { try !linked.contains($0.digest) && !isComplete($0) }
+    let partial = try blobDirectories().filter { try !linked.contains($0.digest) && !isComplete($0) }
     for blob in partial { try Files.removeTree(blob.path) }
     return torn.map(\.0) + partial.map(\.data)
   }
@@ -33,7 +33,7 @@ extension RegistryStorage {
     try Files.exists(file) && Files.status(file).size == 0
   }
 
-  private func isComplete(_ blob: Entry) throws -> Bool {
+  private func isComplete(_ blob: DigestDirectory) throws -> Bool {
     guard try Files.status(blob.data).size <= Self.manifestBytesMax else { return true }
     return ContentDigest(sha256: Digest.hash(try Files.read(blob.data), .sha256)) == blob.digest
   }

@@ -14,7 +14,7 @@ struct RegistryStorage {
   private let root: String
 
   /// A directory that is named after a digest.
-  struct Entry {
+  struct DigestDirectory {
     let digest: ContentDigest
     let path: String
 
@@ -28,23 +28,23 @@ struct RegistryStorage {
 
   /// Records on disk that a client relies on this blob, so that the record survives a pod restart.
   func markUsed(_ digest: ContentDigest) throws(Errno) {
-    guard Files.exists(blob(digest).data) else { return }
+    guard Files.exists(blobDirectory(digest).data) else { return }
     let (seconds, rest) = Machine.wallTime().milliseconds.quotientAndRemainder(dividingBy: 1000)
-    try Files.setTimes(blob(digest).data, seconds: seconds, nanoseconds: rest * 1_000_000)
+    try Files.setTimes(blobDirectory(digest).data, seconds: seconds, nanoseconds: rest * 1_000_000)
   }
 
   func inventory() throws -> RegistryInventory {
     var inventory = RegistryInventory()
-    for blob in try blobs() { inventory.blobs[blob.digest] = try time(of: blob.data) }
-    for revision in try revisions()
+    for blob in try blobDirectories() { inventory.blobs[blob.digest] = try modificationTime(of: blob.data) }
+    for revision in try revisionDirectories()
     where Files.exists(revision.link) && inventory.blobs[revision.digest] != nil {
-      let text = try Files.read(blob(revision.digest).data)
+      let text = try Files.read(blobDirectory(revision.digest).data)
       inventory.manifests[revision.digest] = try RegistryInventory.references(
         of: revision.digest, in: text)
     }
-    inventory.tags = try tags().map {
+    inventory.tags = try tagDirectories().map {
       RegistryInventory.Tag(
-        current: try target(of: currentLink(of: $0)), history: try history(of: $0))
+        current: try target(of: currentLinkPath(of: $0)), history: try history(of: $0))
     }
     return inventory
   }
@@ -53,11 +53,11 @@ struct RegistryStorage {
   /// an interruption leaves no dangling link.
   func remove(_ garbage: Set<ContentDigest>) throws -> UInt64 {
     guard !garbage.isEmpty else { return 0 }
-    for entry in try links() where garbage.contains(entry.digest) {
+    for entry in try linkDirectories() where garbage.contains(entry.digest) {
       try Files.removeTree(entry.path)
     }
     var freedBytes: UInt64 = 0
-    for entry in garbage.map(blob) {
+    for entry in garbage.map(blobDirectory) {
       freedBytes += try Files.status(entry.data).size
       try Files.removeTree(entry.path)
     }
@@ -66,38 +66,38 @@ struct RegistryStorage {
 
   // MARK: - The layout
 
-  func blob(_ digest: ContentDigest) -> Entry {
-    Entry(digest: digest, path: "\(root)/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)")
+  func blobDirectory(_ digest: ContentDigest) -> DigestDirectory {
+    DigestDirectory(digest: digest, path: "\(root)/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)")
   }
 
-  func blobs() throws -> [Entry] {
+  func blobDirectories() throws -> [DigestDirectory] {
     try children(of: root + "/blobs/sha256").flatMap(entries).filter { Files.exists($0.data) }
   }
 
   /// Lists the directories of all links except the tags' current links. Manifest links come first.
-  func links() throws -> [Entry] {
+  func linkDirectories() throws -> [DigestDirectory] {
     let directories =
-      try tags().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
-    return try revisions() + directories.flatMap(entries)
+      try tagDirectories().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
+    return try revisionDirectories() + directories.flatMap(entries)
   }
 
-  func tags() throws -> [String] {
+  func tagDirectories() throws -> [String] {
     try repositories().flatMap { try children(of: $0 + "/_manifests/tags") }
   }
 
-  func currentLink(of tag: String) -> String { tag + "/current/link" }
+  func currentLinkPath(of tag: String) -> String { tag + "/current/link" }
 
   /// Lists every digest that a tag has referred to, oldest first.
   func history(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
     try entries(in: tag + "/index/sha256").filter { Files.exists($0.link) }
-      .map { (digest: $0.digest, since: try time(of: $0.link)) }.sorted { $0.since < $1.since }
+      .map { (digest: $0.digest, since: try modificationTime(of: $0.link)) }.sorted { $0.since < $1.since }
   }
 
   private func target(of link: String) throws -> ContentDigest? {
     Files.exists(link) ? ContentDigest(try Files.read(link).text) : nil
   }
 
-  private func revisions() throws -> [Entry] {
+  private func revisionDirectories() throws -> [DigestDirectory] {
     try repositories().flatMap { try entries(in: $0 + "/_manifests/revisions/sha256") }
   }
 
@@ -109,9 +109,9 @@ struct RegistryStorage {
     return try inner + inner.flatMap { try repositories(below: $0) }
   }
 
-  private func entries(in directory: String) throws -> [Entry] {
+  private func entries(in directory: String) throws -> [DigestDirectory] {
     try children(of: directory).compactMap { path in
-      ContentDigest("sha256:" + path.suffix(64)).map { Entry(digest: $0, path: path) }
+      ContentDigest("sha256:" + path.suffix(64)).map { DigestDirectory(digest: $0, path: path) }
     }
   }
 
@@ -123,7 +123,7 @@ struct RegistryStorage {
     }
   }
 
-  private func time(of file: String) throws -> WallTime {
+  private func modificationTime(of file: String) throws -> WallTime {
     WallTime(milliseconds: try Files.status(file).modifiedNanoseconds / 1_000_000)
   }
 }

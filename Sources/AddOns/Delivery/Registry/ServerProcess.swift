@@ -5,9 +5,9 @@ import ImageStoreCore
 import Linux
 
 /// One running docker-registry, whose log is followed. It is used on the loop's thread only.
-final class ServerProcess {
+final class RegistryServerProcess {
   let process: Process
-  private(set) var requests = RequestLog()
+  private(set) var requests = RegistryLogParser()
   private let storage: RegistryStorage
   private let logger: Logger
   private let log: FileDescriptor
@@ -56,7 +56,7 @@ final class ServerProcess {
   }
 
   private func handleLog(_ bytes: Bytes) {
-    var effects: [RequestLog.Effect] = []
+    var effects: [RegistryLogParser.Effect] = []
     requests.receive(bytes, at: Machine.now(), into: &effects)
     for effect in effects {
       switch effect {

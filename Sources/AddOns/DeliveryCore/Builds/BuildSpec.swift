@@ -24,7 +24,7 @@ public struct BuildSpec: Hashable, Sendable {
   }
 
   /// Returns the flags of `keelson builder`.
-  func flags(namespace: String) -> [String] {
+  func builderFlags(namespace: String) -> [String] {
     [
       "--repository=\(namespace)/\(repository)", "--tag=\(tag)", "--file=\(dockerfile)",
       "--target=\(target ?? "")", "--no-cache=\(ignoresCache)",

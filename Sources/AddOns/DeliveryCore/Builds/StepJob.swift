@@ -42,8 +42,8 @@ public struct StepJob: Sendable {
     self.containers = containers
   }
 
-  public func fields(with toolbox: Toolbox) -> JSONValue {
-    let metadata: JSONValue = ["labels": labels.merging([Toolbox.label: .string(step)])]
+  public func jobFields(with toolbox: BuildToolsImage) -> JSONValue {
+    let metadata: JSONValue = ["labels": labels.merging([BuildToolsImage.label: .string(step)])]
     let drains: JSONValue = ["action": "Ignore", "onPodConditions": [["type": "DisruptionTarget"]]]
     return [
       "metadata": metadata,
@@ -51,17 +51,17 @@ public struct StepJob: Sendable {
         "backoffLimit": 0, "podFailurePolicy": ["rules": [drains]],
         // The pod's own deadline expires first and preserves its log. This deadline covers a pod
         // that never starts.
-        "activeDeadlineSeconds": deadline(plus: 60),
-        "template": ["metadata": metadata, "spec": pod(on: toolbox.nodes)],
+        "activeDeadlineSeconds": deadlineSeconds(plus: 60),
+        "template": ["metadata": metadata, "spec": podSpec(on: toolbox.nodes)],
       ],
     ]
   }
 
-  private func deadline(plus seconds: Int64) -> JSONValue {
+  private func deadlineSeconds(plus seconds: Int64) -> JSONValue {
     timeoutSeconds.map { .integer($0 + seconds) } ?? .null
   }
 
-  private func pod(on nodes: [String]) -> JSONValue {
+  private func podSpec(on nodes: [String]) -> JSONValue {
     let all = containers.map { $0.merging(["terminationMessagePolicy": "FallbackToLogsOnError"]) }
     let hasToolbox: JSONValue = [
       "key": "kubernetes.io/hostname", "operator": "In",
@@ -69,7 +69,7 @@ public struct StepJob: Sendable {
     ]
     let terms: JSONValue = ["nodeSelectorTerms": [["matchExpressions": [hasToolbox]]]]
     return [
-      "restartPolicy": "Never", "activeDeadlineSeconds": deadline(plus: 0),
+      "restartPolicy": "Never", "activeDeadlineSeconds": deadlineSeconds(plus: 0),
       "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false,
       "enableServiceLinks": false, "hostUsers": false,
       "securityContext": ["seccompProfile": ["type": "RuntimeDefault"]],
@@ -83,11 +83,11 @@ public struct StepJob: Sendable {
   private var volumes: [JSONValue] {
     let mounts = containers.flatMap { $0.at("volumeMounts").elements }
     return Volume.allCases.filter { mounts.contains($0.mount) }.map {
-      source(of: $0).merging(["name": .string($0.rawValue)])
+      volumeSource(of: $0).merging(["name": .string($0.rawValue)])
     }
   }
 
-  private func source(of volume: Volume) -> JSONValue {
+  private func volumeSource(of volume: Volume) -> JSONValue {
     switch volume {
     case .work: return ["emptyDir": [:]]
     case .layers:

@@ -12,7 +12,7 @@ public enum StepOutcome: Hashable, Sendable {
 }
 
 /// The observed state of a `StepJob`.
-public struct StepRun: Sendable {
+public struct StepJobState: Sendable {
   private let job: BatchV1.Job
   /// The Job's newest pod, or an empty one. A Job has several pods only after a drain.
   private let pod: CoreV1.Pod

@@ -3,12 +3,12 @@ import ImageStoreCore
 public import JSON
 import KubeClientCore
 
-extension Toolbox {
+extension BuildToolsImage {
   /// Returns a container that runs a shell script without any capabilities.
   ///
   /// Pass user input in `variables`, never in the script. The script writes its result to the file
   /// `$RESULT`.
-  public func container(
+  public func scriptContainer(
     _ name: String, script: String, variables: [String: String] = [:],
     volumes: [StepJob.Volume] = []
   ) -> JSONValue {
@@ -16,7 +16,7 @@ extension Toolbox {
     variables["RESULT"] = "/dev/termination-log"
     return [
       "name": .string(name), "image": .string(image), "imagePullPolicy": "Never",
-      "command": ["sh", "-euc", .verbatim(script), .string(name)],
+      "command": ["sh", "-euc", .escapingVariables(script), .string(name)],
       "env": JSONValue(variables: variables), "volumeMounts": .array(volumes.map(\.mount)),
       "securityContext": ["allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]]],
     ]
@@ -24,23 +24,23 @@ extension Toolbox {
 
   /// The container that unpacks the tar archive on its standard input into `/work`.
   public var receiver: JSONValue {
-    container("receive", script: "tar -xmf - -C /work", volumes: [.work])
+    scriptContainer("receive", script: "tar -xmf - -C /work", volumes: [.work])
       .merging(["stdin": true, "stdinOnce": true])
   }
 
   /// Returns the container `build`, which builds a directory of the source and pushes the image.
   /// Its result is a `BuildResult`.
-  public func builder(of spec: BuildSpec, directory: String = ".", namespace: String) -> JSONValue {
+  public func builderContainer(of spec: BuildSpec, directory: String = ".", namespace: String) -> JSONValue {
     let variables = [
       "KEELSON": program ?? "", "REGISTRIES": registries,
     ]
     let flags =
-      spec.flags(namespace: namespace) + ["--context=\(StepJob.sourceDirectory)/\(directory)"]
-    let builder = container(
+      spec.builderFlags(namespace: namespace) + ["--context=\(StepJob.sourceDirectory)/\(directory)"]
+    let builder = scriptContainer(
       "build", script: Self.buildScript, variables: variables,
       volumes: [.work, .layers, .registry, .secrets, .logins])
     return builder.merging([
-      "args": .array(flags.map(JSONValue.verbatim)),
+      "args": .array(flags.map(JSONValue.escapingVariables)),
       // buildah needs these to map the pod's users into a user namespace and to chroot into the
       // image.
       "securityContext": [

@@ -6,7 +6,7 @@ import Objects
 /// The image with git, buildah and curl, and the information that Jobs need to run it.
 ///
 /// The add-on `pipelines` publishes it in a ConfigMap that every user may read.
-public struct Toolbox: Hashable, Sendable {
+public struct BuildToolsImage: Hashable, Sendable {
   let image: String
   let nodes: [String]
   /// The URL of a mirror from which builds pull Docker Hub images.
@@ -51,7 +51,7 @@ public struct Toolbox: Hashable, Sendable {
       "v1", "PersistentVolumeClaim", namespace: namespace, name: "build-cache-\(host)")
   }
 
-  public func creatingCache(in namespace: String) -> APIWrite {
+  public func cacheCreationWrite(in namespace: String) -> APIWrite {
     .create(
       cacheClaim(in: namespace),
       [
@@ -67,10 +67,10 @@ public struct Toolbox: Hashable, Sendable {
   }
 
   public var configMap: JSONValue {
-    Self.address.object([
+    Self.address.makeObject([
       "data": [
         "format": "1", "image": .string(image), "nodes": .string(nodes.joined(separator: ",")),
-        "mirror": .text(mirror), "program": .text(program),
+        "mirror": .optionalString(mirror), "program": .optionalString(program),
       ]
     ])
   }

@@ -12,11 +12,11 @@ public struct BuildStep: Sendable {
   public let action: Action?
 
   public enum Action: Sendable {
-    case run(Run)
-    case copy(Copy)
+    case run(RunInstruction)
+    case copy(CopyInstruction)
   }
 
-  public struct Run: Sendable {
+  public struct RunInstruction: Sendable {
     public var command: [String]
     /// The values of the `ARG`s.
     public var arguments: [String: String] = [:]
@@ -36,12 +36,12 @@ public struct BuildStep: Sendable {
         return "--mount=type=\(options["type"] ?? "")\(others.joined()) "
       }
       return arguments.keys.sorted().map { "ARG \($0)" } + [
-        "RUN \(flags.joined())\(JSONValue.texts(command).text())"
+        "RUN \(flags.joined())\(JSONValue.stringArray(command).text())"
       ]
     }
   }
 
-  public struct Copy: Sendable {
+  public struct CopyInstruction: Sendable {
     public var source: Source
     public var destination: String
     /// The stage or image that has the paths; nil for the build context.
@@ -69,7 +69,7 @@ public struct BuildStep: Sendable {
       let flags = [("from", from), ("chown", owner), ("chmod", symbolicMode == nil ? mode : nil)]
         .compactMap { name, value in value.map { "--\(name)=\($0) " } }
       return (unpacks ? "ADD " : "COPY ") + flags.joined()
-        + JSONValue.texts((paths + [destination]).map(\.dockerfileWord)).text()
+        + JSONValue.stringArray((paths + [destination]).map(\.dockerfileWord)).text()
     }
   }
 }

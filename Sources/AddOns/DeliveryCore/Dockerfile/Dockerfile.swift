@@ -18,16 +18,16 @@ public struct Dockerfile: Sendable {
     guard !text.utf8.prefix(16).contains(0) else {
       throw Failure(line: 1, "the file is encoded as UTF-16 or UTF-32; save it as UTF-8")
     }
-    for instruction in try Instruction.all(in: text) {
+    for instruction in try Instruction.parseAll(in: text) {
       if instruction.verb == "FROM" { stages.append([]) }
       guard stages.count <= Self.stagesMax else {
-        throw instruction.failure("more than \(Self.stagesMax) stages")
+        throw instruction.makeError("more than \(Self.stagesMax) stages")
       }
       if !stages.isEmpty {
         stages[stages.count - 1].append(instruction)
       } else {
         guard instruction.verb == "ARG" else {
-          throw instruction.failure("expected FROM or ARG first")
+          throw instruction.makeError("expected FROM or ARG first")
         }
         globals.append(instruction)
       }
@@ -38,7 +38,7 @@ public struct Dockerfile: Sendable {
   public var lastStage: Int { stages.count - 1 }
 
   /// Returns the index of the stage with this name or number.
-  public func stage(named name: String) -> Int? {
+  public func stageIndex(named name: String) -> Int? {
     if let index = Int(name), stages.indices.contains(index) { return index }
     return stages.lastIndex {
       $0[0].text.lowercased().split(whereSeparator: \.isWhitespace).dropFirst() == [

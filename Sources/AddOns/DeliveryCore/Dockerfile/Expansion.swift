@@ -2,7 +2,7 @@ import Base
 import Regex
 
 /// Removes quotes and replaces variables, by the Dockerfile reference's "Environment replacement".
-struct Expansion {
+struct DockerfileVariableExpander {
   private var rest: ArraySlice<UInt8>
   private let variables: [String: String]
   private let instruction: Instruction
@@ -19,7 +19,7 @@ struct Expansion {
     var expansion = Self(
       rest: ArraySlice(text.utf8), variables: variables, instruction: instruction,
       keepsQuotes: keepsQuotes)
-    return try expansion.read(until: nil, depth: 0)
+    return try expansion.readExpandedText(until: nil, depth: 0)
   }
 
   private mutating func consume(_ character: Unicode.Scalar) -> Bool {
@@ -28,13 +28,13 @@ struct Expansion {
     return true
   }
 
-  private mutating func read(until end: Unicode.Scalar?, depth: Int) throws(Dockerfile.Failure)
+  private mutating func readExpandedText(until end: Unicode.Scalar?, depth: Int) throws(Dockerfile.Failure)
     -> String
   {
     var output: [UInt8] = []
     while let byte = rest.popFirst() {
       guard depth < Self.depthMax, output.count < Self.bytesMax else {
-        throw instruction.failure("a value is too long or too deeply nested")
+        throw instruction.makeError("a value is too long or too deeply nested")
       }
       let character = Unicode.Scalar(byte)
       if character == end { return String(decoding: output, as: UTF8.self) }
@@ -46,18 +46,18 @@ struct Expansion {
       {
         output.append(rest.removeFirst())
       } else if character == "$" {
-        output += try variable(depth: depth + 1).utf8
+        output += try expandVariable(depth: depth + 1).utf8
       } else if !isQuoted, character == "\"" || character == "'" {
-        output += try read(until: character, depth: depth + 1).utf8
+        output += try readExpandedText(until: character, depth: depth + 1).utf8
       } else {
         output.append(byte)
       }
     }
-    if let end { throw instruction.failure("missing \(end)") }
+    if let end { throw instruction.makeError("missing \(end)") }
     return String(decoding: output, as: UTF8.self)
   }
 
-  private mutating func variable(depth: Int) throws(Dockerfile.Failure) -> String {
+  private mutating func expandVariable(depth: Int) throws(Dockerfile.Failure) -> String {
     let hasBraces = consume("{")
     let letters = rest.prefix { $0 < 0x80 && Unicode.Scalar($0).properties.isIDContinue }
     rest.removeFirst(letters.count)
@@ -66,16 +66,16 @@ struct Expansion {
     if !hasBraces || consume("}") { return name.isEmpty ? "$" : value }
     let isSet = consume(":") ? !value.isEmpty : variables[name] != nil
     guard let sign = "-+?#%/".unicodeScalars.first(where: { consume($0) }) else {
-      throw instruction.failure("invalid substitution of the variable \(name)")
+      throw instruction.makeError("invalid substitution of the variable \(name)")
     }
     let isDoubled = "#%/".unicodeScalars.contains(sign) && consume(sign)
-    let word = try read(until: sign == "/" ? "/" : "}", depth: depth)
+    let word = try readExpandedText(until: sign == "/" ? "/" : "}", depth: depth)
     switch sign {
     case "-": return isSet ? value : word
     case "+": return isSet ? word : ""
     case "?":
       guard isSet else {
-        throw instruction.failure("\(name) is not set\(word.isEmpty ? "" : ": ")\(word)")
+        throw instruction.makeError("\(name) is not set\(word.isEmpty ? "" : ": ")\(word)")
       }
       return value
     case "#": return try replacing(word, in: value, isGreedy: isDoubled) { "^" + $0 }
@@ -85,7 +85,7 @@ struct Expansion {
       ) { "^" + $0 }
       return String(reversed.reversed())
     default:
-      let replacement = try read(until: "}", depth: depth)
+      let replacement = try readExpandedText(until: "}", depth: depth)
       return try replacing(
         word, in: value, with: replacement, limit: isDoubled ? 1000 : 1, isGreedy: true
       ) { $0 }
@@ -101,10 +101,10 @@ struct Expansion {
         ? (isGreedy ? ".*" : ".*?") : $0 == "?" ? "." : "\\x{\(String($0.value, radix: 16))}"
     }
     guard let pattern = try? Pattern(anchor(parts.joined())) else {
-      throw instruction.failure("a pattern is too long")
+      throw instruction.makeError("a pattern is too long")
     }
     var bytes = Array(value.utf8)
-    for range in pattern.ranges(in: Bytes(value), limit: limit).reversed() {
+    for range in pattern.matchRanges(in: Bytes(value), limit: limit).reversed() {
       bytes.replaceSubrange(range, with: replacement.utf8)
     }
     return String(decoding: bytes, as: UTF8.self)

@@ -28,7 +28,7 @@ struct Instruction: Sendable {
     "ONBUILD": [], "SHELL": [], "STOPSIGNAL": [], "USER": [], "VOLUME": [], "WORKDIR": [],
   ]
 
-  static func all(in text: String) throws(Dockerfile.Failure) -> [Instruction] {
+  static func parseAll(in text: String) throws(Dockerfile.Failure) -> [Instruction] {
     var lines = (text.removingPrefix("\u{FEFF}") ?? text).split(
       byte: "\n", omittingEmptySubsequences: false
     )
@@ -67,19 +67,19 @@ struct Instruction: Sendable {
       words.removeFirst()
     }
     text = words.first.map { String(source[$0.startIndex...].trimmed) } ?? ""
-    guard let allowed = Self.allowedFlags[verb] else { throw failure("unknown instruction") }
+    guard let allowed = Self.allowedFlags[verb] else { throw makeError("unknown instruction") }
     if let flag = flags.first(where: { !allowed.contains($0.name) }) {
-      throw failure("the flag --\(flag.name) is not supported")
+      throw makeError("the flag --\(flag.name) is not supported")
     }
     guard !text.isEmpty || ["CMD", "ENTRYPOINT"].contains(verb) else {
-      throw failure("an argument is required")
+      throw makeError("an argument is required")
     }
     guard ["RUN", "COPY", "ADD"].contains(verb), list == nil else { return }
     for (word, next) in zip(words, words.dropFirst() + [""]) {
       guard var document = HereDocument(word, next: next) else { continue }
       while true {
         guard let raw = lines.popFirst() else {
-          throw failure("the here-document \(document.name) does not end")
+          throw makeError("the here-document \(document.name) does not end")
         }
         let line = document.stripsTabs ? String(raw.drop { $0 == "\t" }) : raw
         if line == document.name { break }
@@ -100,7 +100,7 @@ struct Instruction: Sendable {
   /// The arguments, with their quotes.
   var words: [String] { Self.rawWords(text, escape: escape).map(String.init) }
 
-  func failure(_ message: String) -> Dockerfile.Failure {
+  func makeError(_ message: String) -> Dockerfile.Failure {
     .init(line: line, "\(verb.truncated(bytesMax: 40)): \(message)")
   }
 

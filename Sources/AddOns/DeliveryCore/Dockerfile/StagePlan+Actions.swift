@@ -2,7 +2,7 @@ import Base
 
 /// The instructions that change the file system.
 extension StagePlan {
-  func run(_ instruction: Instruction) throws(Dockerfile.Failure) -> BuildStep.Run {
+  func parseRun(_ instruction: Instruction) throws(Dockerfile.Failure) -> BuildStep.RunInstruction {
     let documents = instruction.documents
     let isScript =
       documents.count == 1 && instruction.text.hasPrefix(bytes: "<<")
@@ -11,17 +11,17 @@ extension StagePlan {
       isScript
       ? documents[0].content
       : instruction.text + documents.map { "\n\($0.content)\($0.name)" }.joined()
-    var run = BuildStep.Run(command: instruction.list ?? shell + [text], arguments: arguments)
+    var run = BuildStep.RunInstruction(command: instruction.list ?? shell + [text], arguments: arguments)
     if isScript, text.hasPrefix(bytes: "#!") {
-      (run.command, run.script) = ([BuildStep.Run.scriptPath], text)
+      (run.command, run.script) = ([BuildStep.RunInstruction.scriptPath], text)
     }
-    let network = try flag("network", of: instruction) ?? "default"
+    let network = try flagValue("network", of: instruction) ?? "default"
     guard ["default", "none"].contains(network) else {
-      throw instruction.failure("--network must be default or none")
+      throw instruction.makeError("--network must be default or none")
     }
     run.isOffline = network == "none"
-    for written in try flags("mount", of: instruction) {
-      var options = try mount(written, instruction)
+    for written in try flagValues("mount", of: instruction) {
+      var options = try parseMountOptions(written, instruction)
       if let variable = options.removeValue(forKey: "env") {
         options["id"] = options["id"] ?? variable
         let path = options["target"] ?? "/run/secrets/\(options["id"] ?? "")"
@@ -35,7 +35,7 @@ extension StagePlan {
     return run
   }
 
-  private func mount(_ text: String, _ instruction: Instruction) throws(Dockerfile.Failure)
+  private func parseMountOptions(_ text: String, _ instruction: Instruction) throws(Dockerfile.Failure)
     -> [String: String]
   {
     let synonyms = [
@@ -47,7 +47,7 @@ extension StagePlan {
       let (name, value) = part.split(atFirst: "=") ?? (part, "")
       options[synonyms[name.lowercased()] ?? name.lowercased()] = String(value)
     }
-    options["target"] = options["target"].map(absolute)
+    options["target"] = options["target"].map(absolutePath)
     for name in ["ro", "rw"] { options[name] = options[name].flatMap { $0 == "false" ? nil : "" } }
     if options["required"] == "" { options["required"] = "true" }
     // Builds that share a cache never run at the same time.
@@ -55,34 +55,34 @@ extension StagePlan {
     switch options["type"] {
     case "bind":
       options["source"] =
-        "./" + ContextPath.parts(of: options["source"] ?? "").joined(separator: "/")
+        "./" + BuildContextPath.normalizedComponents(of: options["source"] ?? "").joined(separator: "/")
     case "secret":
       options["id"] =
         options.removeValue(forKey: "source") ?? options["id"]
         ?? options["target"]?.split(byte: "/").last.map(String.init)
     case "cache", "tmpfs": break
-    default: throw instruction.failure("a mount must have the type bind, cache, secret or tmpfs")
+    default: throw instruction.makeError("a mount must have the type bind, cache, secret or tmpfs")
     }
     return options
   }
 
-  func copies(_ instruction: Instruction) throws(Dockerfile.Failure) -> [BuildStep.Copy] {
+  func parseCopies(_ instruction: Instruction) throws(Dockerfile.Failure) -> [BuildStep.CopyInstruction] {
     var sources = try operands(instruction)
     guard let destination = sources.popLast(), !sources.isEmpty else {
-      throw instruction.failure("expected sources and a destination")
+      throw instruction.makeError("expected sources and a destination")
     }
-    var common = BuildStep.Copy(
-      source: .paths([]), destination: absolute(destination),
-      owner: try flag("chown", of: instruction),
-      mode: try flag("chmod", of: instruction), excludes: try flags("exclude", of: instruction),
-      keepsParents: try flag("parents", of: instruction) == "true")
+    var common = BuildStep.CopyInstruction(
+      source: .paths([]), destination: absolutePath(destination),
+      owner: try flagValue("chown", of: instruction),
+      mode: try flagValue("chmod", of: instruction), excludes: try flagValues("exclude", of: instruction),
+      keepsParents: try flagValue("parents", of: instruction) == "true")
     let endsAtDirectory = ["", ".", ".."].contains(
       destination.split(atLast: "/")?.after ?? destination[...])
     if endsAtDirectory || sources.count > 1 || common.keepsParents, common.destination != "/" {
       common.destination += "/"
     }
-    let unpack = try flag("unpack", of: instruction)
-    var copies: [BuildStep.Copy] = []
+    let unpack = try flagValue("unpack", of: instruction)
+    var copies: [BuildStep.CopyInstruction] = []
     for document in instruction.documents {
       let content =
         document.isQuoted
@@ -100,18 +100,18 @@ extension StagePlan {
       }
       guard source.hasPrefix(bytes: "http"), !source.prefix(while: { $0 != "#" }).hasSuffix(".git")
       else {
-        throw instruction.failure("a Git repository is not supported; use RUN git clone")
+        throw instruction.makeError("a Git repository is not supported; use RUN git clone")
       }
       (common.source, common.unpacks) = (
-        .url(source, checksum: try flag("checksum", of: instruction)), unpack == "true"
+        .url(source, checksum: try flagValue("checksum", of: instruction)), unpack == "true"
       )
       copies.append(common)
     }
     guard !paths.isEmpty else { return copies }
-    guard try flag("checksum", of: instruction) == nil else {
-      throw instruction.failure("--checksum requires a URL")
+    guard try flagValue("checksum", of: instruction) == nil else {
+      throw instruction.makeError("--checksum requires a URL")
     }
-    (common.source, common.from) = (.paths(paths), try flag("from", of: instruction))
+    (common.source, common.from) = (.paths(paths), try flagValue("from", of: instruction))
     common.unpacks = instruction.verb == "ADD" && unpack != "false"
     return copies + [common]
   }

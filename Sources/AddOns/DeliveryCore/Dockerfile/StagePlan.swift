@@ -37,12 +37,12 @@ public struct StagePlan: Sendable {
     ] {
       (arguments["BUILD" + name], arguments["TARGET" + name]) = (value, value)
     }
-    for instruction in file.globals { try declare(instruction) }
+    for instruction in file.globals { try declareArguments(instruction) }
     let from = instructions[0]
     base = try expand(from.words[0], from)
-    platform = try flag("platform", of: from)
+    platform = try flagValue("platform", of: from)
     guard !base.isEmpty, [1, 3].contains(from.words.count) else {
-      throw from.failure("expected IMAGE [AS NAME]")
+      throw from.makeError("expected IMAGE [AS NAME]")
     }
     let proxies = given.filter {
       ["http", "https", "ftp", "no", "all"].contains($0.key.lowercased().removingSuffix("_proxy"))
@@ -57,22 +57,22 @@ public struct StagePlan: Sendable {
   }
 
   /// Plans the steps. `configuration` is the base's, and `parent` is its plan if it is a stage.
-  public mutating func complete(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
+  public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
     .Failure)
   {
-    func texts(_ name: String) -> [String] { configuration.at(name).elements.compactMap(\.string) }
-    func keys(_ name: String) -> [String] { configuration[name]?.object?.members.map(\.name) ?? [] }
-    for (name, value) in texts("Env").compactMap({ $0.split(atFirst: "=") }) {
+    func configurationStrings(_ name: String) -> [String] { configuration.at(name).elements.compactMap(\.string) }
+    func configurationKeys(_ name: String) -> [String] { configuration[name]?.object?.members.map(\.name) ?? [] }
+    for (name, value) in configurationStrings("Env").compactMap({ $0.split(atFirst: "=") }) {
       environment[String(name)] = String(value)
     }
     if environment["PATH"] == nil {
-      set(["PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
+      setEnvironment(["PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
     }
-    if !texts("Shell").isEmpty { shell = texts("Shell") }
-    directory = absolute(configuration["WorkingDir"]?.string ?? "")
+    if !configurationStrings("Shell").isEmpty { shell = configurationStrings("Shell") }
+    directory = absolutePath(configuration["WorkingDir"]?.string ?? "")
     (arguments, ownPort) = (parent?.arguments ?? arguments, parent?.ownPort)
-    basePort = keys("ExposedPorts").compactMap(Self.tcpPort).min()
-    addVolumes(keys("Volumes"))
+    basePort = configurationKeys("ExposedPorts").compactMap(Self.tcpPort).min()
+    addVolumes(configurationKeys("Volumes"))
     for instruction in instructions.dropFirst() { try apply(instruction) }
     if pending.isEmpty, deferred.isEmpty { return }
     steps.append(
@@ -83,26 +83,26 @@ public struct StagePlan: Sendable {
   private mutating func apply(_ instruction: Instruction) throws(Dockerfile.Failure) {
     let (verb, text) = (instruction.verb, instruction.text)
     switch verb {
-    case "ARG": try declare(instruction)
-    case "ENV": set(try pairs(instruction))
+    case "ARG": try declareArguments(instruction)
+    case "ENV": setEnvironment(try keyValuePairs(instruction))
     case "LABEL":
-      deferred += try pairs(instruction).sorted(by: <).map {
+      deferred += try keyValuePairs(instruction).sorted(by: <).map {
         "LABEL \($0.dockerfileWord)=\($1.dockerfileWord)"
       }
     case "WORKDIR":
-      directory = absolute(try expand(text, instruction))
+      directory = absolutePath(try expand(text, instruction))
       pending.append("WORKDIR " + directory.dockerfileWord)
     case "USER": pending.append("USER " + (try expand(text, instruction)).dockerfileWord)
     case "SHELL":
       guard let list = instruction.list, !list.isEmpty else {
-        throw instruction.failure("expected a JSON array")
+        throw instruction.makeError("expected a JSON array")
       }
       shell = list
       pending.append("SHELL " + text)
     case "CMD", "ENTRYPOINT":
       deferred.append(
         "\(verb) "
-          + JSONValue.texts(instruction.list ?? (text.isEmpty ? [] : shell + [text])).text())
+          + JSONValue.stringArray(instruction.list ?? (text.isEmpty ? [] : shell + [text])).text())
     case "EXPOSE", "STOPSIGNAL":
       let words = try expand(text, instruction).split(whereSeparator: \.isWhitespace).map(
         String.init)
@@ -113,17 +113,17 @@ public struct StagePlan: Sendable {
       // Nodes check a starting container every second anyway.
       let flags = instruction.flags.filter { $0.name != "start-interval" }.map { "--\($0)=\($1) " }
       deferred.append("HEALTHCHECK " + flags.joined() + text)
-    case "RUN": add(.run(try run(instruction)), instruction)
-    case "COPY", "ADD": for copy in try copies(instruction) { add(.copy(copy), instruction) }
+    case "RUN": addStep(.run(try parseRun(instruction)), instruction)
+    case "COPY", "ADD": for copy in try parseCopies(instruction) { addStep(.copy(copy), instruction) }
     case "MAINTAINER", "ONBUILD": deferred.append("\(verb) \(text)")
-    default: throw instruction.failure("not allowed in ONBUILD")
+    default: throw instruction.makeError("not allowed in ONBUILD")
     }
     if (pending.suffix(1) + deferred.suffix(1)).contains(where: { $0.contains(byte: "\n") }) {
-      throw instruction.failure("a value with several lines is not supported")
+      throw instruction.makeError("a value with several lines is not supported")
     }
   }
 
-  private mutating func add(_ action: BuildStep.Action, _ instruction: Instruction) {
+  private mutating func addStep(_ action: BuildStep.Action, _ instruction: Instruction) {
     let title = "\(instruction.verb) \(instruction.text)".truncated(bytesMax: 200)
     steps.append(
       BuildStep(
@@ -134,7 +134,7 @@ public struct StagePlan: Sendable {
   private mutating func addVolumes(_ paths: [String]) {
     guard !paths.isEmpty else { return }
     hasVolume = true
-    deferred.append("VOLUME " + JSONValue.texts(paths.map(\.dockerfileWord)).text())
+    deferred.append("VOLUME " + JSONValue.stringArray(paths.map(\.dockerfileWord)).text())
   }
 
   private static func tcpPort(_ text: String) -> UInt16? {
@@ -143,12 +143,12 @@ public struct StagePlan: Sendable {
 
   // MARK: - Variables
 
-  private mutating func set(_ variables: [String: String]) {
+  private mutating func setEnvironment(_ variables: [String: String]) {
     environment.merge(variables) { $1 }
     pending.append("ENV" + variables.sorted(by: <).map { " \($0)=\($1.dockerfileWord)" }.joined())
   }
 
-  private mutating func declare(_ instruction: Instruction) throws(Dockerfile.Failure) {
+  private mutating func declareArguments(_ instruction: Instruction) throws(Dockerfile.Failure) {
     for word in instruction.words {
       let parts = word.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false).map(
         String.init)
@@ -161,7 +161,7 @@ public struct StagePlan: Sendable {
     }
   }
 
-  private func pairs(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String: String] {
+  private func keyValuePairs(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String: String] {
     let words = instruction.words
     if !words[0].contains(byte: "="), words.count > 1,
       let value = instruction.text.removingPrefix(words[0])
@@ -171,7 +171,7 @@ public struct StagePlan: Sendable {
     var pairs: [String: String] = [:]
     for word in words {
       guard let (name, value) = word.split(atFirst: "="), !name.isEmpty else {
-        throw instruction.failure("expected NAME=VALUE, not \(word)")
+        throw instruction.makeError("expected NAME=VALUE, not \(word)")
       }
       pairs[try expand(String(name), instruction)] = try expand(String(value), instruction)
     }
@@ -181,7 +181,7 @@ public struct StagePlan: Sendable {
   func expand(_ text: String, _ instruction: Instruction, keepsQuotes: Bool = false)
     throws(Dockerfile.Failure) -> String
   {
-    try Expansion.expand(
+    try DockerfileVariableExpander.expand(
       text, with: arguments.merging(environment) { $1 }, in: instruction, keepsQuotes: keepsQuotes)
   }
 
@@ -191,26 +191,26 @@ public struct StagePlan: Sendable {
     }
   }
 
-  func flags(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> [String] {
+  func flagValues(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> [String] {
     try instruction.flags.filter { $0.name == name }.map { flag throws(Dockerfile.Failure) in
       try expand(flag.value, instruction)
     }
   }
 
-  func flag(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> String? {
-    try flags(name, of: instruction).last { !$0.isEmpty }
+  func flagValue(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> String? {
+    try flagValues(name, of: instruction).last { !$0.isEmpty }
   }
 
-  func absolute(_ path: String) -> String {
+  func absolutePath(_ path: String) -> String {
     "/"
-      + ContextPath.parts(of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").joined(
+      + BuildContextPath.normalizedComponents(of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").joined(
         separator: "/")
   }
 }
 
 /// The paths of `COPY` and `--mount`, which cannot escape their root.
-public enum ContextPath {
-  public static func parts(of path: String) -> [String] {
+public enum BuildContextPath {
+  public static func normalizedComponents(of path: String) -> [String] {
     path.split(byte: "/").reduce(into: []) { parts, part in
       if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(String(part)) }
     }

@@ -17,7 +17,7 @@ public struct PipelineController: Controller, Sendable {
   public init() {}
 
   /// A key is that of a pipeline, or of a release that no pipeline has processed yet.
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     let (pipelines, releases) = (Pipeline.collection.storeKind, Release.collection.storeKind)
     if key.kind == pipelines {
@@ -29,7 +29,7 @@ public struct PipelineController: Controller, Sendable {
     if key.kind == .configMap {
       return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
     }
-    let namespaces = [key.namespace, cache.allowedTestSource(in: key.namespace)].compactMap(\.self)
+    let namespaces = [key.namespace, cache.allowedPipelineNamespace(in: key.namespace)].compactMap(\.self)
     return namespaces.flatMap { cache.view.objects(pipelines, in: $0) }.map { .key($0.key) }
       + (key.kind == releases ? [.object(key)] : [])
   }
@@ -43,22 +43,22 @@ public struct PipelineController: Controller, Sendable {
   }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    var step = ControllerStep()
+    var step = ReconcileResult()
     defer {
       let remaining = (rejections[key] ?? [:]).filter { step.plans[$0.key] != nil }
       rejections[key] = remaining.isEmpty ? nil : remaining
     }
-    let published = cache.object(of: .toolboxes, named: Toolbox.address.name)
+    let published = cache.object(of: .toolboxes, named: BuildToolsImage.address.name)
     guard case .key(.object(let objectKey)) = key, let stored = cache.view[objectKey],
       !stored.meta.isBeingDeleted,
-      let toolbox = published.flatMap(Toolbox.init)
+      let toolbox = published.flatMap(BuildToolsImage.init)
     else { return step }
     let object = JSONValue.object(stored.json)
     if objectKey.kind == Pipeline.collection.storeKind {
       let view = PipelineView(pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
-      decide(view, rejections: rejections[key] ?? [:], into: &step)
+      planWrites(view, rejections: rejections[key] ?? [:], into: &step)
     } else if object.at("status").isNull {
       var orphan = Release(object)
       let pipeline = cache.object(
@@ -70,8 +70,8 @@ public struct PipelineController: Controller, Sendable {
     return step
   }
 
-  private func decide(
-    _ view: PipelineView, rejections: [String: String], into step: inout ControllerStep
+  private func planWrites(
+    _ view: PipelineView, rejections: [String: String], into step: inout ReconcileResult
   ) {
     let pipeline = view.pipeline
     let releases = pipeline.releases(
@@ -86,10 +86,10 @@ public struct PipelineController: Controller, Sendable {
         .writes
     }
     if view.cacheClaim == nil {
-      step.plans["cache"] = [view.toolbox.creatingCache(in: pipeline.namespace)]
+      step.plans["cache"] = [view.toolbox.cacheCreationWrite(in: pipeline.namespace)]
     }
     let plan = PipelinePlan(view, releases: releases, rejection: rejections[pipeline.address.path])
     step.plans[pipeline.address.path] = plan.writes
-    if let time = plan.wakeTime { step.wake(at: time) }
+    if let time = plan.wakeTime { step.requeue(at: time) }
   }
 }

@@ -12,10 +12,10 @@ struct PipelinePlan {
   private(set) var wakeTime: WallTime?
   private let view: PipelineView
   private let releases: [Release]
-  private var watch: Watch
+  private var watch: WatcherStatus
 
   /// The part of the status that persists from one watcher to the next.
-  private struct Watch {
+  private struct WatcherStatus {
     /// The sequence number of the current watcher, which is part of its name.
     var round: Int64
     /// The last observed commit of the branch.
@@ -34,24 +34,24 @@ struct PipelinePlan {
     let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
     self.view = view
     self.releases = releases
-    watch = Watch(
+    watch = WatcherStatus(
       round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
       failure: stored["failure"]?.string)
     var blocker = rejection
     if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
-      nextRound(failure: nil)
-    } else if let run = view.run(ofJob: watcherName) {
-      handle(run)
+      startNextWatchRound(failure: nil)
+    } else if let run = view.jobState(ofJob: watcherName) {
+      handleWatcherOutcome(run)
       if case .running(let text?) = run.outcome { blocker = text }
     }
-    let status = status(problem: blocker ?? watch.failure)
+    let status = pipelineStatus(problem: blocker ?? watch.failure)
     if status != object.at("status") {
-      writes.append(.status(pipeline.address, status, observed: object))
+      writes.append(.replaceStatus(pipeline.address, status, observed: object))
     }
     replaceWatchers()
   }
 
-  private mutating func handle(_ run: StepRun) {
+  private mutating func handleWatcherOutcome(_ run: StepJobState) {
     switch run.outcome {
     case .running: break
     case .succeeded:
@@ -59,19 +59,19 @@ struct PipelinePlan {
       // A hook may have created the release already, or the last plan was interrupted after this
       // write.
       if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
-        writes.append(pipeline.startRelease(of: commit, after: releases))
+        writes.append(pipeline.releaseCreationWrite(of: commit, after: releases))
       }
       watch.commit = commit
-      nextRound(failure: nil)
+      startNextWatchRound(failure: nil)
     case .failed(let reason, let lastLines):
       let failure = (lastLines ?? reason).split(byte: "\n").joined(separator: " ")
       if watch.failure == nil {
-        writes.append(view.event("WatchFailed", failure, isWarning: true))
+        writes.append(view.eventWrite("WatchFailed", failure, isWarning: true))
       } else if view.now < retryTime {
         wakeTime = retryTime
         return
       }
-      nextRound(failure: failure)
+      startNextWatchRound(failure: failure)
     }
   }
 
@@ -81,7 +81,7 @@ struct PipelinePlan {
     return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
-  private mutating func nextRound(failure: String?) {
+  private mutating func startNextWatchRound(failure: String?) {
     watch.round += 1
     watch.failure = failure
   }
@@ -98,21 +98,21 @@ struct PipelinePlan {
     // further failures are retried.
     let job =
       watch.failure == nil
-      ? view.jobs.watch(known: watch.commit, tries: 1) : view.jobs.watch(known: nil, tries: 10)
-    writes.append(view.create(job, named: watcherName, owner: pipeline.object))
+      ? view.jobs.watcherJob(known: watch.commit, tries: 1) : view.jobs.watcherJob(known: nil, tries: 10)
+    writes.append(view.jobCreationWrite(job, named: watcherName, owner: pipeline.object))
   }
 
   /// Returns the pipeline's status, which mirrors that of the newest started release.
-  private func status(problem: String?) -> JSONValue {
+  private func pipelineStatus(problem: String?) -> JSONValue {
     let shown = releases.last { $0.status.phase != .pending }
     let message = problem.map { "cannot watch the repository: \($0)" } ?? shown?.status.message
     return (shown?.status.json ?? .null).merging([
       "observedGeneration": pipeline.object.at("metadata", "generation"),
-      "release": .text(shown?.name), "message": .text(message),
-      "lastNumber": .integer(pipeline.lastNumber(of: releases)),
+      "release": .optionalString(shown?.name), "message": .optionalString(message),
+      "lastNumber": .integer(pipeline.highestReleaseNumber(of: releases)),
       "watch": [
-        "round": .integer(watch.round), "commit": .text(watch.commit),
-        "failure": .text(watch.failure),
+        "round": .integer(watch.round), "commit": .optionalString(watch.commit),
+        "failure": .optionalString(watch.failure),
       ],
     ])
   }

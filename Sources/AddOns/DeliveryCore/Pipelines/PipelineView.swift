@@ -6,7 +6,7 @@ import KubeClientCore
 /// One pipeline and its related objects, at the time of a decision.
 struct PipelineView {
   let pipeline: Pipeline
-  let toolbox: Toolbox
+  let toolbox: BuildToolsImage
   let cache: ControllerCache
   let now: WallTime
 
@@ -16,9 +16,9 @@ struct PipelineView {
     cache.object(of: collection, named: name, in: pipeline.namespace)
   }
 
-  func run(ofJob name: String, in namespace: String? = nil) -> StepRun? {
+  func jobState(ofJob name: String, in namespace: String? = nil) -> StepJobState? {
     cache.object(of: .jobs, named: name, in: namespace ?? pipeline.namespace).map {
-      StepRun(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))
+      StepJobState(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))
     }
   }
 
@@ -27,7 +27,7 @@ struct PipelineView {
   }
 
   func buildJob(_ release: Release) -> StepJob {
-    var job = jobs.build(release)
+    var job = jobs.buildJob(release)
     job.cacheClaim = cacheClaim.flatMap { $0.isBeingDeleted ? nil : $0.name }
     job.buildSecret = pipeline.spec.at("build", "secretName").string
     job.pullSecrets =
@@ -37,32 +37,32 @@ struct PipelineView {
     return job
   }
 
-  func create(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
+  func jobCreationWrite(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
     .create(
       FollowedCollection.jobs.address(of: name, in: pipeline.namespace),
-      job.fields(with: toolbox).merging(owner.ownerMetadata))
+      job.jobFields(with: toolbox).merging(owner.ownerMetadata))
   }
 
   /// Returns an Event about the pipeline. All Events refer to it, so that `kubectl describe` shows
   /// the full history.
-  func event(_ reason: String, _ message: String, isWarning: Bool) -> APIWrite {
-    .event(about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
+  func eventWrite(_ reason: String, _ message: String, isWarning: Bool) -> APIWrite {
+    .createEvent(about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
   }
 }
 
 extension FollowedCollection {
-  static let toolboxes = Self("v1", "ConfigMap", namespace: Toolbox.namespace)
-  static let jobs = Self("batch/v1", "Job", label: Toolbox.label)
+  static let toolboxes = Self("v1", "ConfigMap", namespace: BuildToolsImage.namespace)
+  static let jobs = Self("batch/v1", "Job", label: BuildToolsImage.label)
   // The add-on has no access to these until it is enabled again after an upgrade.
-  static let caches = Self("v1", "PersistentVolumeClaim", label: Toolbox.label).optional
+  static let caches = Self("v1", "PersistentVolumeClaim", label: BuildToolsImage.label).optional
   static let accounts = Self("v1", "ServiceAccount").optional
   static let namespaces = Self("v1", "Namespace").optional
-  static let pods = Self("v1", "Pod", label: Toolbox.label)
+  static let pods = Self("v1", "Pod", label: BuildToolsImage.label)
 }
 
 extension ControllerCache {
   /// Returns the namespace whose pipelines may run their tests in this one.
-  func allowedTestSource(in namespace: String) -> String? {
+  func allowedPipelineNamespace(in namespace: String) -> String? {
     object(of: .namespaces, named: namespace)?.annotation(Pipeline.testsAnnotation)
   }
 }

@@ -24,24 +24,24 @@ struct ReleasePlan {
     case .expired: writes = [.delete(stored.address)]
     case .waiting(let other): release.status.message = "waiting for \(other), an earlier release"
     case .superseded(let other): supersede(by: other)
-    case .proceed: if stored.status.phase.isFinal { notify() } else { advance() }
+    case .proceed: if stored.status.phase.isFinal { sendNotification() } else { advanceRelease() }
     }
     guard release.status != stored.status else { return }
     writes += release.statusWrites
     let phase = release.status.phase
     if phase != stored.status.phase, phase != .running {
-      writes.append(view.event(phase.rawValue, release.report, isWarning: phase == .failed))
+      writes.append(view.eventWrite(phase.rawValue, release.report, isWarning: phase == .failed))
     }
   }
 
   // MARK: - Stages
 
-  private mutating func advance() {
+  private mutating func advanceRelease() {
     let stages = view.pipeline.stages
     release.status.stages = stages.map { release.status[$0] }
     guard let index = release.status.stages.firstIndex(where: { $0.phase != .succeeded }) else {
       let verb = stages.last == .deploy ? "deployed" : "delivered"
-      return finish(.succeeded, "\(verb) \(release.status.image ?? "")")
+      return finishRelease(.succeeded, "\(verb) \(release.status.image ?? "")")
     }
     let stage = stages[index]
     var record = release.status.stages[index]
@@ -57,7 +57,7 @@ struct ReleasePlan {
     case .failed(let reason, let lastLines):
       record.phase = .failed
       release.status.lastLines = lastLines
-      finish(.failed, "\(stage.name) failed: \(reason)")
+      finishRelease(.failed, "\(stage.name) failed: \(reason)")
     }
     if record.phase.isFinal { record.endTime = view.now }
     release.status.stages[index] = record
@@ -68,8 +68,8 @@ struct ReleasePlan {
     let job: StepJob
     switch stage {
     case .build: job = view.buildJob(release)
-    case .test(let test): job = view.jobs.test(test, of: release)
-    case .deliver: job = view.jobs.deliver(release)
+    case .test(let test): job = view.jobs.testJob(test, of: release)
+    case .deliver: job = view.jobs.deliveryJob(release)
     case .approve:
       let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
       return release.isApproved
@@ -83,7 +83,7 @@ struct ReleasePlan {
       record.job = "\(view.pipeline.testNamespace)/\(name)"
       return run(test: job, named: name, in: view.pipeline.testNamespace)
     }
-    if stage == .build, let run = view.run(ofJob: name) {
+    if stage == .build, let run = view.jobState(ofJob: name) {
       release.status.commit = run.result(of: "fetch").flatMap(GitCommit.init(log:))
       release.status.image = run.result(of: "build").map { BuildResult($0).image }
     }
@@ -91,27 +91,27 @@ struct ReleasePlan {
   }
 
   private mutating func run(_ job: StepJob, named name: String) -> StepOutcome {
-    view.run(ofJob: name)?.outcome ?? attempt(view.create(job, named: name, owner: release.object))
+    view.jobState(ofJob: name)?.outcome ?? submitWrite(view.jobCreationWrite(job, named: name, owner: release.object))
   }
 
   private mutating func run(test job: StepJob, named name: String, in namespace: String)
     -> StepOutcome
   {
     // Otherwise the author of a pipeline could read the Secrets of any namespace.
-    guard view.cache.allowedTestSource(in: namespace) == view.pipeline.namespace else {
+    guard view.cache.allowedPipelineNamespace(in: namespace) == view.pipeline.namespace else {
       return .failed(
         reason: "the namespace \(namespace) must exist and have the annotation "
           + "\(Pipeline.testsAnnotation)=\(view.pipeline.namespace)")
     }
     // An object cannot have an owner in another namespace, so the Job expires instead.
-    let fields = job.fields(with: view.toolbox).merging([
+    let fields = job.jobFields(with: view.toolbox).merging([
       "spec": ["ttlSecondsAfterFinished": 86_400]
     ])
-    return view.run(ofJob: name, in: namespace)?.outcome
-      ?? attempt(.create(FollowedCollection.jobs.address(of: name, in: namespace), fields))
+    return view.jobState(ofJob: name, in: namespace)?.outcome
+      ?? submitWrite(.create(FollowedCollection.jobs.address(of: name, in: namespace), fields))
   }
 
-  private mutating func attempt(_ write: APIWrite) -> StepOutcome {
+  private mutating func submitWrite(_ write: APIWrite) -> StepOutcome {
     if let rejection { return .failed(reason: rejection) }
     writes.append(write)
     return .running(waitingFor: nil)
@@ -138,9 +138,9 @@ struct ReleasePlan {
     if present == image { release.status.isImageSet = true }
     guard release.status.isImageSet else {
       let cause = "\(release.name), \(release.status.commit?.description ?? image)"
-      return attempt(.patch(address, workload.patch(setting: image, of: container, cause: cause)))
+      return submitWrite(.patch(address, workload.patch(setting: image, of: container, cause: cause)))
     }
-    return workload.outcome(of: image, in: container)
+    return workload.rolloutOutcome(of: image, in: container)
   }
 
   // MARK: - Completion
@@ -151,10 +151,10 @@ struct ReleasePlan {
       release.status.stages[open].phase = .superseded
       release.status.stages[open].endTime = view.now
     }
-    finish(.superseded, "superseded by \(successor)")
+    finishRelease(.superseded, "superseded by \(successor)")
   }
 
-  private mutating func finish(_ phase: ReleasePhase, _ message: String) {
+  private mutating func finishRelease(_ phase: ReleasePhase, _ message: String) {
     release.status.phase = phase
     release.status.message = message
     if view.pipeline.spec.at("notify", "phases").elements.contains(.string(phase.rawValue)) {
@@ -162,15 +162,15 @@ struct ReleasePlan {
     }
   }
 
-  private mutating func notify() {
+  private mutating func sendNotification() {
     guard release.status.notification == .running else { return }
-    switch run(view.jobs.notify(of: release), named: release.object.jobName(for: "notify")) {
+    switch run(view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify")) {
     case .running: break
     case .succeeded: release.status.notification = .succeeded
     case .failed(let reason, let lastLines):
       release.status.notification = .failed
       let message = "\(release.name): \(lastLines ?? reason)"
-      writes.append(view.event("WebhookFailed", message, isWarning: true))
+      writes.append(view.eventWrite("WebhookFailed", message, isWarning: true))
     }
   }
 }

@@ -47,7 +47,7 @@ public struct GatewayRequest: Sendable {
   }
 
   /// Returns the TokenReview that identifies the caller. The token is sent as the password.
-  public func review() throws(Rejection) -> JSONValue {
+  public func makeTokenReview() throws(Rejection) -> JSONValue {
     let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
       let token = login.text.split(byte: ":").last
@@ -86,7 +86,7 @@ public struct GatewayRequest: Sendable {
   /// request can follow.
   public func forwardedHead(password: Bytes) -> Bytes {
     var fields = HeaderFields(head.fields.filter { Self.forwardedFields.contains($0.name) })
-    let login = Base64.encode(Bytes("\(ServerRole.user):\(password.text)"))
+    let login = Base64.encode(Bytes("\(RegistryServerRole.user):\(password.text)"))
     fields.append("authorization", Bytes("Basic \(login)"))
     fields.append("connection", "close")
     var buffer = ByteBuffer()
@@ -95,7 +95,7 @@ public struct GatewayRequest: Sendable {
   }
 
   /// Frames a part of the body as the head specifies. Nil marks the end of the body.
-  public func write(_ part: Bytes?, into buffer: inout ByteBuffer) {
+  public func writeBodyPart(_ part: Bytes?, into buffer: inout ByteBuffer) {
     guard head.fields["transfer-encoding"] != nil else { return buffer.write(part ?? Bytes()) }
     guard let part else { return HTTP1Writer.writeLastChunk(into: &buffer) }
     HTTP1Writer.writeChunk(part, into: &buffer)

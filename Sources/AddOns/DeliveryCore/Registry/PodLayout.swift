@@ -1,5 +1,5 @@
 /// The mount paths of the volumes in the registry's container.
-public enum PodLayout {
+public enum RegistryMountPaths {
   /// The claim, which holds the images.
   public static let storage = "/var/lib/registry"
   /// The host directory with `serving.crt`, `serving.key` and `ca.crt`.

@@ -27,8 +27,8 @@ public struct RegistryInventory: Sendable {
 
   /// Returns the unneeded blobs and manifests. `inUse` contains the digests of requests in
   /// progress.
-  public func garbage(
-    under retention: Retention, inUse: Set<ContentDigest>, at now: WallTime
+  public func unusedDigests(
+    under retention: RetentionPolicy, inUse: Set<ContentDigest>, at now: WallTime
   ) -> Set<ContentDigest> {
     let recent = lastUses.filter { digest, time in
       let idle = Duration.milliseconds(now.milliseconds - time.milliseconds)
@@ -68,7 +68,7 @@ public struct RegistryInventory: Sendable {
 }
 
 /// Specifies how long a registry retains data that no tag refers to.
-public struct Retention: Sendable {
+public struct RetentionPolicy: Sendable {
   private let pushWindow: Duration
   private let untagged: Duration?
 

@@ -7,7 +7,7 @@ import JSON
 /// A server that checks passwords logs each request before it accesses the storage. Once it is
 /// paused and its log is read, every request that it has served or is about to serve is therefore
 /// known.
-public struct RequestLog: Sendable {
+public struct RegistryLogParser: Sendable {
   private var unfinishedLine: [UInt8] = []
   private var open: [String: Request] = [:]
   /// Becomes false if a request succeeds whose start was not logged.

@@ -3,7 +3,7 @@ public import JSON
 
 /// The role of a docker-registry process. The registry's pod runs two on one storage, because one
 /// process cannot give different permissions to different clients.
-public enum ServerRole: String, Sendable {
+public enum RegistryServerRole: String, Sendable {
   /// Serves pulls to clients with a cluster certificate, and is never paused.
   case reader
   /// Serves all requests to clients that have the password.
@@ -20,14 +20,14 @@ public enum ServerRole: String, Sendable {
   ///
   /// It configures no cache, which would keep reporting blobs that garbage collection has removed.
   public func configuration(secret: String) -> JSONValue {
-    func file(_ name: String) -> JSONValue { .string("\(PodLayout.certificates)/\(name)") }
+    func certificatePath(_ name: String) -> JSONValue { .string("\(RegistryMountPaths.certificates)/\(name)") }
     let common: JSONValue = [
       "version": "0.1",
       "log": ["level": "info", "formatter": "json", "accesslog": ["disabled": true]],
-      "storage": ["filesystem": ["rootdirectory": .string(PodLayout.storage)]],
+      "storage": ["filesystem": ["rootdirectory": .string(RegistryMountPaths.storage)]],
       "http": [
         "addr": .string(":\(port)"), "secret": .string(secret), "draintimeout": "10s",
-        "tls": ["certificate": file("serving.crt"), "key": file("serving.key")],
+        "tls": ["certificate": certificatePath("serving.crt"), "key": certificatePath("serving.key")],
       ],
     ]
     let readOnly: JSONValue = ["readonly": ["enabled": true], "uploadpurging": ["enabled": false]]
@@ -35,11 +35,11 @@ public enum ServerRole: String, Sendable {
     let own: JSONValue =
       switch self {
       case .reader:
-        ["storage": ["maintenance": readOnly], "http": ["tls": ["clientcas": [file("ca.crt")]]]]
+        ["storage": ["maintenance": readOnly], "http": ["tls": ["clientcas": [certificatePath("ca.crt")]]]]
       case .writer:
         [
           "storage": ["delete": ["enabled": true], "maintenance": ["uploadpurging": purging]],
-          "auth": ["htpasswd": ["realm": "keelson", "path": .string(PodLayout.passwordHash)]],
+          "auth": ["htpasswd": ["realm": "keelson", "path": .string(RegistryMountPaths.passwordHash)]],
         ]
       }
     return JSONMergePatch.apply(own, to: common)

@@ -39,7 +39,7 @@ extension ProjectClient {
   }
 
   /// Creates a helper pod. It requests no resources, unless a LimitRange forbids that.
-  func createHelper(_ pod: JSONValue, waitsForQuota: Bool = false) async throws {
+  func createHelperPod(_ pod: JSONValue, waitsForQuota: Bool = false) async throws {
     func create(_ pod: JSONValue) async throws {
       if waitsForQuota { return try await createWaitingForQuota(pod) }
       try await client.create(pod, in: pod.address.collectionPath)
@@ -64,9 +64,9 @@ extension APIFailure {
   var isQuotaFull: Bool {
     let words = Array(description.split(byte: " ").drop { $0 != "used:" })
     guard exceedsQuota, words.count == 4 else { return false }
-    func amounts(_ list: Substring) -> [Quantity] {
+    func parseQuantities(_ list: Substring) -> [Quantity] {
       list.split(byte: ",").compactMap { Quantity(String($0.split(byte: "=").last ?? "")) }
     }
-    return zip(amounts(words[1]), amounts(words[3])).allSatisfy { used, limit in used <= limit }
+    return zip(parseQuantities(words[1]), parseQuantities(words[3])).allSatisfy { used, limit in used <= limit }
   }
 }

@@ -27,8 +27,8 @@ extension ProjectClient {
   )
     async throws -> Project
   {
-    var images = BuiltImages(stored: try await client.get(BuiltImages.address(in: name).path))
-    var done: Set<Build> = []
+    var images = BuiltImages(stored: try await client.get(BuiltImages.configMapAddress(in: name).path))
+    var done: Set<ComposeBuildSettings> = []
     for service in project.services where policy != .never {
       guard let build = service.build, !done.contains(build),
         policy == .all || service.isAlwaysBuilt || images[build] == nil
@@ -41,9 +41,9 @@ extension ProjectClient {
         continue
       }
       if done.isEmpty { try await prepare() }
-      images[build] = try await image(from: build, for: service, options)
+      images[build] = try await buildImage(from: build, for: service, options)
       done.insert(build)
-      try await apply(images.object(in: name))
+      try await apply(images.configMap(in: name))
     }
     var built = project
     images.assign(to: &built)
@@ -53,10 +53,10 @@ extension ProjectClient {
     return built
   }
 
-  private func image(from build: Build, for service: Service, _ options: BuildOptions) async throws
+  private func buildImage(from build: ComposeBuildSettings, for service: Service, _ options: BuildOptions) async throws
     -> String
   {
-    var spec = BuildSpec(repository: ObjectName.label(service.original ?? service.name))
+    var spec = BuildSpec(repository: KubernetesNames.dnsLabel(service.original ?? service.name))
     spec.dockerfile = build.dockerfile
     spec.arguments = build.arguments.merging(options.arguments) { $1 }
     spec.ignoresCache = build.ignoresCache || options.ignoresCache

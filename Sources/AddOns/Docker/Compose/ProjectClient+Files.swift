@@ -11,7 +11,7 @@ extension ProjectClient {
   /// that, the next command finds a stopped service that still has its files.
   func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
     do {
-      if let pod = workload.placeholderWithCopy { try await reserve(pod, waitsForQuota: true) }
+      if let pod = workload.placeholderWithCopy { try await ensurePlaceholderPod(pod, waitsForQuota: true) }
     } catch let failure as APIFailure {
       throw workload.fileLossError(if: "started", failure)
     }
@@ -23,7 +23,7 @@ extension ProjectClient {
   func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
-      try await reserve(pod, waitsForQuota: false)
+      try await ensurePlaceholderPod(pod, waitsForQuota: false)
     } catch let failure as APIFailure {
       if !failure.isQuotaFull { throw workload.fileLossError(if: change, failure) }
     }
@@ -38,7 +38,7 @@ extension ProjectClient {
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
-      try await reserve(pod, waitsForQuota: true)
+      try await ensurePlaceholderPod(pod, waitsForQuota: true)
     } catch let failure as APIFailure {
       throw ComposeFinding(
         at: workload.name,
@@ -47,10 +47,10 @@ extension ProjectClient {
     }
   }
 
-  private func reserve(_ pod: JSONValue, waitsForQuota: Bool) async throws {
+  private func ensurePlaceholderPod(_ pod: JSONValue, waitsForQuota: Bool) async throws {
     if try await updatePlaceholder(pod) { return }
     do {
-      try await createHelper(pod, waitsForQuota: waitsForQuota)
+      try await createHelperPod(pod, waitsForQuota: waitsForQuota)
     } catch let failure as APIFailure where failure.status == 409 {
       // Another command may have created it.
       guard try await updatePlaceholder(pod) else { throw failure }
@@ -62,7 +62,7 @@ extension ProjectClient {
   private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
     guard let found = try await client.get(pod.address.path) else { return false }
     guard found.isPlaceholder(like: pod) else {
-      try await removeHelper(pod.address)
+      try await removeHelperPod(pod.address)
       return false
     }
     if found.merging(["metadata": pod.at("metadata")]) != found {

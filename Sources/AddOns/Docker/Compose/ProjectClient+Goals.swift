@@ -8,19 +8,19 @@ import Objects
 
 extension ProjectClient {
   /// Waits until a service reaches a goal. Error messages start with `location`.
-  func waitFor(_ goal: Goal, at location: String, named name: String? = nil) async throws {
+  func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil) async throws {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
-    var progress: Goal.Progress
+    var progress: ServiceWaitTarget.Progress
     repeat {
       let limit = max(.seconds(2), min(interval, deadline - Machine.now()))
-      progress = try await self.progress(of: goal, within: limit) {
+      progress = try await self.waitForProgress(of: goal, within: limit) {
         $0.isFinal || $0 == .missingPod
       }
       if progress == .missingPod {
         progress = try await awaitPod(of: goal)
       } else if !progress.isFinal, let count = goal.failureLimit?.count {
-        progress = try await checkFailure(of: goal, atLeast: count).map { .failed($0) } ?? progress
+        progress = try await healthCheckFailureMessage(of: goal, atLeast: count).map { .failed($0) } ?? progress
         interval = .zero
       }
     } while !progress.isFinal && Machine.now() < deadline
@@ -35,8 +35,8 @@ extension ProjectClient {
   }
 
   /// Waits for a controller to create the missing pod. Fails if the server rejects that pod.
-  private func awaitPod(of goal: Goal) async throws -> Goal.Progress {
-    let progress = try await progress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
+  private func awaitPod(of goal: ServiceWaitTarget) async throws -> ServiceWaitTarget.Progress {
+    let progress = try await waitForProgress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
     guard progress == .missingPod else { return progress }
     guard let workload = try await workloads([goal.service]).first, !workload.isStopped else {
       return .failed("the service has been stopped or removed")
@@ -49,8 +49,8 @@ extension ProjectClient {
 
   /// Returns the message of a health check that has failed at least `count` times. Only Events have
   /// that count.
-  private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
-    for pod in try await client.list(path("pods", of: [goal.service]))
+  private func healthCheckFailureMessage(of goal: ServiceWaitTarget, atLeast count: Int64) async throws -> String? {
+    for pod in try await client.list(listPath("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
       let events = try await listIfPermitted(
         "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
@@ -64,10 +64,10 @@ extension ProjectClient {
 
   /// Waits until the services are healthy or running, and fails as soon as one of them fails.
   public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
-    try await concurrently(workloads) { workload in
-      let goal = Goal(.healthy, of: workload)
+    try await forEachConcurrently(workloads) { workload in
+      let goal = ServiceWaitTarget(.healthy, of: workload)
       // A container that fails immediately is reported as running first.
-      let early = try await progress(of: goal, within: .seconds(1)) {
+      let early = try await waitForProgress(of: goal, within: .seconds(1)) {
         if case .failed = $0 { true } else { false }
       }
       if case .failed(let reason) = early {
@@ -76,19 +76,19 @@ extension ProjectClient {
       try await waitFor(goal, at: workload.name)
     }
     // A service may have failed while another was still starting.
-    let containers = try await client.list(path("pods", of: [])).map(Container.init)
-    for goal in workloads.map({ Goal(.healthy, of: $0) }) {
+    let containers = try await client.list(listPath("pods", of: [])).map(Container.init)
+    for goal in workloads.map({ ServiceWaitTarget(.healthy, of: $0) }) {
       if case .failed(let reason) = goal.progress(containers) {
         throw ComposeFinding(at: goal.service, "not \(goal.stateName): \(reason)")
       }
     }
   }
 
-  private func progress(
-    of goal: Goal, within limit: Duration, until isFinal: (Goal.Progress) -> Bool
-  ) async throws -> Goal.Progress {
+  private func waitForProgress(
+    of goal: ServiceWaitTarget, within limit: Duration, until isFinal: (ServiceWaitTarget.Progress) -> Bool
+  ) async throws -> ServiceWaitTarget.Progress {
     var progress = goal.progress([])
-    _ = try await client.wait(for: path("pods", of: [goal.service]), within: min(limit, timeout)) {
+    _ = try await client.wait(for: listPath("pods", of: [goal.service]), within: min(limit, timeout)) {
       progress = goal.progress($0.map(Container.init))
       return isFinal(progress)
     }

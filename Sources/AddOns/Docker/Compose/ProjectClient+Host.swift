@@ -17,9 +17,9 @@ extension ProjectClient {
   }
 
   /// Returns the problems in the cluster or on the host that prevent the project from starting.
-  public func preflightErrors(to translation: Translation) async throws -> [ComposeFinding] {
+  public func preflightErrors(to translation: ProjectTranslation) async throws -> [ComposeFinding] {
     var findings =
-      try await inventory().preflightErrors(to: translation) + bindFindings(translation)
+      try await inventory().preflightErrors(to: translation) + bindMountFindings(translation)
     for service in translation.project.services {
       if translation.node?.supportsContainerOptions != true {
         findings += service.singleNodeFields.map {
@@ -48,7 +48,7 @@ extension ProjectClient {
     return findings
   }
 
-  private func bindFindings(_ translation: Translation) -> [ComposeFinding] {
+  private func bindMountFindings(_ translation: ProjectTranslation) -> [ComposeFinding] {
     translation.project.services.flatMap { service in
       service.mounts.compactMap { mount in
         guard case .host(let path, let mustExist) = mount.source else { return nil }

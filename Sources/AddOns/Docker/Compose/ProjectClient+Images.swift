@@ -6,24 +6,24 @@ import Linux
 
 extension ProjectClient {
   /// Inspects the images in parallel, and returns the translation with their volumes mounted.
-  func mount(_ volumes: ImageVolumes) async throws -> Translation {
-    let inspected = try await withThrowingTaskGroup(of: (String, ImageReport?).self) { group in
+  func mountImageVolumes(_ volumes: ImageVolumes) async throws -> ProjectTranslation {
+    let inspected = try await withThrowingTaskGroup(of: (String, InspectedImageSettings?).self) { group in
       for service in try volumes.servicesToInspect() {
         let pod = volumes.inspectionPod(for: service)
-        group.addTask { (service.image ?? "", try await inspect(service, with: pod)) }
+        group.addTask { (service.image ?? "", try await inspectImage(service, with: pod)) }
       }
-      var reports: [String: ImageReport] = [:]
+      var reports: [String: InspectedImageSettings] = [:]
       while let (image, found) = try await group.next() { reports[image] = found }
       return reports
     }
     var mounted = volumes
-    try mounted.mount(inspected)
+    try mounted.addMounts(inspected)
     for warning in mounted.warnings { report("warning: \(warning)") }
     return mounted.translation
   }
 
   /// Pulls the services' images on the project's node. The next `up` replaces outdated containers.
-  public func pull(_ translation: Translation, ignoresFailures: Bool = false) async throws {
+  public func pullImages(_ translation: ProjectTranslation, ignoresFailures: Bool = false) async throws {
     let inventory = try await inventory()
     let images = ImageVolumes(translation, in: inventory, recreates: false)
     let services = translation.project.services
@@ -34,17 +34,17 @@ extension ProjectClient {
       service.image != nil && service.field["pull_policy"]?.json != "never"
         && !built.contains { $0.image == service.image }
     }
-    try await concurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) { users in
+    try await forEachConcurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) { users in
       do {
         guard
-          let report = try await inspect(
+          let report = try await inspectImage(
             users[0], with: images.inspectionPod(for: users[0], pulls: true))
         else {
           throw users[0].field.error("cannot pull the image")
         }
         for workload in inventory.workloads
         where users.contains(where: { $0.objectName == workload.address.name }) {
-          if let write = workload.outdatedWrite(pulled: report.id) {
+          if let write = workload.markOutdatedWrite(pulled: report.id) {
             try await client.perform(write)
           }
         }
@@ -56,17 +56,17 @@ extension ProjectClient {
   }
 
   /// Returns the settings of the service's image, or warns and returns nil.
-  private func inspect(_ service: Service, with pod: JSONValue) async throws -> ImageReport? {
-    func warn(_ reason: String) {
+  private func inspectImage(_ service: Service, with pod: JSONValue) async throws -> InspectedImageSettings? {
+    func warnOfUnreadableVolumes(_ reason: String) {
       let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"
       report("warning: \(service.field.warning(message))")
     }
     do {
       // An interrupted command may have left this pod.
-      try await removeHelper(pod.address)
-      try await createHelper(pod, waitsForQuota: true)
+      try await removeHelperPod(pod.address)
+      try await createHelperPod(pod, waitsForQuota: true)
     } catch let failure as APIFailure where failure.status == 403 {
-      warn("\(failure)")
+      warnOfUnreadableVolumes("\(failure)")
       return nil
     }
     var latest = pod
@@ -76,12 +76,12 @@ extension ProjectClient {
       return container.isStuck || container.isFinished
     }
     try await remove([pod.address])
-    if let report = ImageReport(pod: latest) { return report }
+    if let report = InspectedImageSettings(pod: latest) { return report }
     let container = Container(pod: latest)
     guard container.isFinished else {
       throw service.field.error("not started: \(container.statusText)")
     }
-    warn("the Keelson version on node \(container.node) is too old to report them")
+    warnOfUnreadableVolumes("the Keelson version on node \(container.node) is too old to report them")
     return nil
   }
 }

@@ -7,7 +7,7 @@ import Objects
 
 extension ProjectClient {
   /// Deletes a helper pod, but not a user's pod of the same name.
-  func removeHelper(_ pod: ObjectAddress) async throws {
+  func removeHelperPod(_ pod: ObjectAddress) async throws {
     if try await client.get(pod.path)?.label(ComposeMetadata.project) == name {
       try await remove([pod])
     }
@@ -37,13 +37,13 @@ extension ProjectClient {
     for other in all {
       guard let condition = workload.dependencies[other.address.name], condition != .started
       else { continue }
-      try await waitFor(Goal(condition, of: other), at: other.name)
+      try await waitFor(ServiceWaitTarget(condition, of: other), at: other.name)
     }
   }
 
   /// Starts services in dependency order. `all` contains the services that they wait for.
   public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
-    for group in ServiceWorkload.inStartOrder(workloads) {
+    for group in ServiceWorkload.groupedByStartOrder(workloads) {
       try await applyInParallel(group) { workload in
         try await awaitDependencies(of: workload, among: all)
         try await start(workload, keepsRunning: workload.isActive && !workload.isStuck)
@@ -53,14 +53,14 @@ extension ProjectClient {
 
   /// Restarts running containers in their pods, so that they keep their IP addresses.
   public func restart(_ workloads: [ServiceWorkload]) async throws {
-    for group in ServiceWorkload.inStartOrder(workloads) {
+    for group in ServiceWorkload.groupedByStartOrder(workloads) {
       // Restarting an earlier group can stop containers of this group.
       try await applyInParallel(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
         }
         try await resume(suspend(workload), of: workload)
-        try await waitFor(Goal(.started, of: workload), at: workload.name)
+        try await waitFor(ServiceWaitTarget(.started, of: workload), at: workload.name)
       }
     }
   }
@@ -98,14 +98,14 @@ extension ProjectClient {
     } else {
       try await client.perform(workload.startWrite)
     }
-    try await waitFor(Goal(.started, of: workload), at: workload.name)
-    try await removeHelper(workload.placeholderAddress)
+    try await waitFor(ServiceWaitTarget(.started, of: workload), at: workload.name)
+    try await removeHelperPod(workload.placeholderAddress)
   }
 
   /// Makes the nodes stop the containers without restarting them, and returns their final states.
   func suspend(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
-      try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
+      try await setStopAnnotation(container, stop: .optionalString(graceSeconds ?? workload.graceSeconds))
     }
     let names = workload.containers.map(\.pod)
     var extended = self
@@ -119,14 +119,14 @@ extension ProjectClient {
   func resume(_ containers: [Container], of workload: ServiceWorkload) async throws {
     let suspended = containers.filter { $0.isSuspended && !$0.isFinished }
     guard !suspended.isEmpty else { return }
-    for container in suspended { try await annotate(container, stop: .null) }
+    for container in suspended { try await setStopAnnotation(container, stop: .null) }
     _ = try await wait(for: workload, toBe: "restarted") { current in
       current.isStuck || current.isRunning || current.isFinished
         || !suspended.contains { ($0.pod, $0.restarts) == (current.pod, current.restarts) }
     }
   }
 
-  private func annotate(_ container: Container, stop: JSONValue) async throws(APIFailure) {
+  private func setStopAnnotation(_ container: Container, stop: JSONValue) async throws(APIFailure) {
     do {
       try await client.patch(
         path(of: container),
@@ -140,7 +140,7 @@ extension ProjectClient {
     for workload: ServiceWorkload, toBe state: String, until condition: (Container) -> Bool
   ) async throws -> [Container] {
     let pods = try await client.wait(
-      for: path("pods", of: [workload.address.name]), within: timeout
+      for: listPath("pods", of: [workload.address.name]), within: timeout
     ) { $0.map(Container.init).allSatisfy(condition) }
     guard let pods else {
       throw ComposeFinding(
@@ -152,7 +152,7 @@ extension ProjectClient {
   }
 
   /// Waits for the container of `compose run` to finish.
-  public func exitCode(of workload: ServiceWorkload) async throws -> Int {
+  public func waitForExitCode(of workload: ServiceWorkload) async throws -> Int {
     let container = try await wait(for: workload, toBe: "finished", until: \.isFinished).first
     guard let code = container?.exitCode else {
       throw ComposeFinding(at: workload.name, container?.statusText ?? "the container was deleted")
@@ -162,7 +162,7 @@ extension ProjectClient {
 }
 
 /// Runs a task for each item. The first error cancels the others.
-func concurrently<Item: Sendable>(
+func forEachConcurrently<Item: Sendable>(
   _ items: [Item], _ body: @escaping @Sendable (Item) async throws -> Void
 ) async throws {
   try await withThrowingTaskGroup(of: Void.self) { group in

@@ -6,13 +6,13 @@ import KubeClientCore
 
 extension ProjectClient {
   /// Removes these services, and keeps their named volumes.
-  public func down(_ services: [String], withAnonymousVolumes: Bool = false) async throws {
+  public func removeServices(_ services: [String], withAnonymousVolumes: Bool = false) async throws {
     try await execute(
       RemovalPlan(services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
-  public func down(_ declared: Declarations?, withVolumes: Bool, withOrphans: Bool) async throws {
+  public func removeProjectObjects(_ declared: DeclaredNames?, withVolumes: Bool, withOrphans: Bool) async throws {
     try await execute(
       RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
   }
@@ -20,7 +20,7 @@ extension ProjectClient {
   private func execute(_ plan: RemovalPlan) async throws {
     let removed = try await workloads().filter { plan.removals.contains($0.address) }
     // An application shuts down before its database does.
-    for group in ServiceWorkload.inStartOrder(removed).reversed() {
+    for group in ServiceWorkload.groupedByStartOrder(removed).reversed() {
       if graceSeconds != nil { try await stop(group, keepingFiles: false) }
       try await remove(group.map(\.address))
     }
@@ -35,7 +35,7 @@ extension ProjectClient {
       return
     }
     let claims = try await client.list(
-      "\(namespace.path)/persistentvolumeclaims?labelSelector=\(Toolbox.label)")
+      "\(namespace.path)/persistentvolumeclaims?labelSelector=\(BuildToolsImage.label)")
     try await remove(
       claims.map { ObjectAddress("v1", "PersistentVolumeClaim", namespace: name, name: $0.name) })
   }
@@ -59,7 +59,7 @@ extension ProjectClient {
     let workloads = addresses.filter { ProjectInventory.workloadKinds.contains($0.kind) }
     for address in workloads { try await client.perform(.delete(address)) }
     for address in workloads {
-      try await awaitDeletion(path("pods", of: [address.name]), of: address)
+      try await awaitDeletion(listPath("pods", of: [address.name]), of: address)
     }
     let others = addresses.filter { !workloads.contains($0) }
     for address in others { try await client.perform(.delete(address)) }

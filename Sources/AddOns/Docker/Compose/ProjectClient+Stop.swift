@@ -6,7 +6,7 @@ import KubeClientCore
 extension ProjectClient {
   /// Stops services before those that they depend on.
   public func stop(_ workloads: [ServiceWorkload], keepingFiles: Bool = true) async throws {
-    for group in ServiceWorkload.inStartOrder(workloads).reversed() {
+    for group in ServiceWorkload.groupedByStartOrder(workloads).reversed() {
       for workload in group where keepingFiles && workload.isActive {
         try await reserveFiles(ofActive: workload, before: "stopped")
       }

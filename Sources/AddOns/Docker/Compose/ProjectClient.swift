@@ -32,7 +32,7 @@ public struct ProjectClient: Sendable {
 
   /// Returns the path that lists these services' pods or Services, or all of the project's if
   /// `services` is empty.
-  func path(_ plural: String, of services: [String]) -> String {
+  func listPath(_ plural: String, of services: [String]) -> String {
     let filter = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
     return
       "\(namespace.path)/\(plural)?labelSelector=\(ComposeMetadata.project)%3D\(name),\(ComposeMetadata.service)\(filter)"
@@ -42,7 +42,7 @@ public struct ProjectClient: Sendable {
 
   /// Returns the project's Services, which have its node ports.
   public func services() async throws -> [JSONValue] {
-    try await client.list(path("services", of: []))
+    try await client.list(listPath("services", of: []))
   }
 
   /// Returns the workloads with these object names, or all workloads if `names` is empty.
@@ -55,26 +55,26 @@ public struct ProjectClient: Sendable {
   func inventory(of kinds: [String]? = nil) async throws -> ProjectInventory {
     var inventory = ProjectInventory(project: name)
     for collection in inventory.collections where kinds?.contains(collection.kind) != false {
-      inventory.add(try await client.list(collection.collectionPath), of: collection)
+      inventory.addObjects(try await client.list(collection.collectionPath), of: collection)
     }
     return inventory
   }
 
   /// Throws if the namespace is used by a project whose name as written differs.
-  public func checkOwner(is givenName: String) async throws {
+  public func checkNamespaceOwner(is givenName: String) async throws {
     var inventory = ProjectInventory(project: name)
     for collection in inventory.collections
     where (ProjectInventory.workloadKinds + ["PersistentVolumeClaim"]).contains(collection.kind) {
-      inventory.add(try await listIfPermitted(collection.collectionPath), of: collection)
+      inventory.addObjects(try await listIfPermitted(collection.collectionPath), of: collection)
     }
-    guard let other = inventory.project(otherThan: givenName) else { return }
+    guard let other = inventory.conflictingProjectName(otherThan: givenName) else { return }
     throw ComposeFinding(
       at: "project \(givenName)",
       "namespace \(name) belongs to project \(other); choose another name with -p NAME")
   }
 
   /// Creates the namespace. An existing one gains a label only if it was created for the project.
-  public func createNamespace(for translation: Translation) async throws {
+  public func createNamespace(for translation: ProjectTranslation) async throws {
     let desired = translation.namespaceObject
     if let found = try await client.get(namespace.path), found.object != nil {
       guard found.label(ComposeMetadata.project) == name,
@@ -100,7 +100,7 @@ public struct ProjectClient: Sendable {
 
   /// Creates the workload, or replaces a Deployment. Server-side apply would reject a container
   /// port that is published twice.
-  func write(workload: JSONValue, over existing: ServiceWorkload?) async throws {
+  func createOrReplace(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {
       if try await client.get(address.path)?.object == nil {
@@ -109,7 +109,7 @@ public struct ProjectClient: Sendable {
     } catch let failure as APIFailure where failure.status == 409 {
       // Another command has created it.
     }
-    if let update = existing?.update(to: workload) {
+    if let update = existing?.inPlaceUpdateWrite(to: workload) {
       try await client.perform(update)
     } else if address.kind != "Job" {
       let response = try await client.send(

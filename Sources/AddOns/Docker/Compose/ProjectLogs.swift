@@ -26,13 +26,13 @@ public struct ProjectLogs: Sendable {
   ) {
     self.projectClient = projectClient
     self.output = output
-    pods = projectClient.path("pods", of: services)
+    pods = projectClient.listPath("pods", of: services)
   }
 
   public func show() async throws {
     for container in try await projectClient.client.list(pods).map(Container.init)
     where container.hasRun {
-      await copy(container, follows: false)
+      await printLog(container, follows: false)
     }
   }
 
@@ -63,13 +63,13 @@ public struct ProjectLogs: Sendable {
   public func follow(untilExitOf exitServices: [String] = []) async throws -> Int? {
     try await withThrowingTaskGroup(of: Container.self) { group -> Int? in
       var followedRuns: [String: Int] = [:]
-      for try await lists in projectClient.client.snapshots(of: [pods]) {
+      for try await lists in projectClient.client.watchSnapshots(of: [pods]) {
         let containers = lists[0].map(Container.init)
         for container in containers where container.hasRun {
           let followed = followedRuns.updateValue(container.restarts, forKey: container.pod)
           if followed != container.restarts {
             group.addTask {
-              await copy(container, follows: true)
+              await printLog(container, follows: true)
               return container
             }
           }
@@ -89,13 +89,13 @@ public struct ProjectLogs: Sendable {
     }
   }
 
-  private func copy(_ container: Container, follows: Bool) async {
+  private func printLog(_ container: Container, follows: Bool) async {
     var query = "follow=\(follows)&timestamps=\(showsTimes)"
     if let tailLines { query += "&tailLines=\(tailLines)" }
     if let sinceTime { query += "&sinceTime=\(sinceTime)" }
     let log = "\(projectClient.namespace.path)/pods/\(container.pod)/log"
     do {
-      let lines = projectClient.client.lines(of: "\(log)?\(query)")
+      let lines = projectClient.client.streamLines(of: "\(log)?\(query)")
       for try await line in lines { output(prefix(container) + line) }
     } catch {
       projectClient.report(

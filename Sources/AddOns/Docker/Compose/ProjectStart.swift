@@ -7,7 +7,7 @@ import Linux
 import Objects
 
 /// One run of `compose up`. It stores no state of its own, so an interrupted run can be repeated.
-public struct ProjectStart: Sendable {
+public struct ComposeUpOperation: Sendable {
   public var recreates = false
   public var removesOrphans = false
   /// Whether the run waits until all services are healthy, instead of only started.
@@ -16,14 +16,14 @@ public struct ProjectStart: Sendable {
   public var resizesVolumes = false
 
   private let projectClient: ProjectClient
-  private var translation: Translation
+  private var translation: ProjectTranslation
   private let inventory: ProjectInventory
   private let workloads: [ServiceWorkload]
   private var untouched: [ServiceWorkload] = []
   /// The workloads that are deleted only just before they are created again, to keep their files.
   private var rerun: [ObjectAddress] = []
 
-  public init(_ translation: Translation, by projectClient: ProjectClient) async throws {
+  public init(_ translation: ProjectTranslation, by projectClient: ProjectClient) async throws {
     self.projectClient = projectClient
     self.translation = translation
     inventory = try await projectClient.inventory()
@@ -47,7 +47,7 @@ public struct ProjectStart: Sendable {
     }
     keepRunningServices(except: scaled.map(\.name))
     for workload in workloads where workload.isActive || workload.keepsFiles {
-      guard let service = project.service(named: workload.name), filesName(of: service) == nil
+      guard let service = project.service(named: workload.name), retainedFilesName(of: service) == nil
       else { continue }
       throw service.field.error(
         "`up` would recreate its containers; omit --no-recreate, "
@@ -58,8 +58,8 @@ public struct ProjectStart: Sendable {
   private var project: Project { translation.project }
 
   public mutating func run() async throws {
-    for service in project.services { try await check(service) }
-    translation = try await projectClient.mount(
+    for service in project.services { try await validateWithDryRun(service) }
+    translation = try await projectClient.mountImageVolumes(
       ImageVolumes(translation, in: inventory, recreates: recreates))
     try checkHealthDependencies()
     if resizesVolumes { try await resizeVolumes() }
@@ -68,8 +68,8 @@ public struct ProjectStart: Sendable {
       projectClient.report(
         "warning: found orphan service \(first.name); remove it with --remove-orphans")
     }
-    let stale = inventory.stale(for: translation, recreating: recreates)
-    let unchanged = Set(project.services.filter { filesName(of: $0) != nil }.map(\.objectName))
+    let stale = inventory.staleObjects(for: translation, recreating: recreates)
+    let unchanged = Set(project.services.filter { retainedFilesName(of: $0) != nil }.map(\.objectName))
     rerun = workloads.map(\.address).filter { stale.contains($0) && unchanged.contains($0.name) }
     try await projectClient.remove(
       stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
@@ -117,7 +117,7 @@ public struct ProjectStart: Sendable {
 
   /// A quota or another StorageClass can limit a volume that was requested without a limit.
   private func reportSizeLimits() async throws {
-    for claim in translation.claims where !inventory.has(claim) {
+    for claim in translation.claims where !inventory.containsObject(claim) {
       guard
         let name = try await projectClient.client.get(claim.address.path)?.at("spec", "volumeName")
           .string
@@ -133,24 +133,24 @@ public struct ProjectStart: Sendable {
   }
 
   /// Throws if a claim that the project would use belongs to a volume with another name.
-  public func checkNames() throws(ComposeFinding) {
+  public func checkClaimNames() throws(ComposeFinding) {
     if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
   }
 
   /// Creates the missing claims, and initializes them with the files from their images.
   public func prepareVolumes() async throws {
     // A claim may have been enlarged since, and cannot shrink.
-    for claim in translation.claims where !inventory.has(claim) {
+    for claim in translation.claims where !inventory.containsObject(claim) {
       try await projectClient.apply(claim)
     }
     for (claim, patch) in inventory.namePatches(for: translation) {
       try await projectClient.client.patch(claim.path, merging: patch)
     }
-    for service in project.services { try await seedVolumes(of: service) }
+    for service in project.services { try await initializeVolumes(of: service) }
   }
 
   /// Validates a service with a dry run, before any running workload is changed.
-  private func check(_ service: Service) async throws(ComposeFinding) {
+  private func validateWithDryRun(_ service: Service) async throws(ComposeFinding) {
     let desired = translation.workload(of: service)
     let exists = workloads.contains { $0.address == desired.address }
     if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
@@ -158,7 +158,7 @@ public struct ProjectStart: Sendable {
     }
     // Pod Security admits every workload, and rejects only its pods.
     let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
-      .object(desired.at("spec", "template"))
+      .makeObject(desired.at("spec", "template"))
     if exists, service.replicas > 0,
       let reason = await projectClient.rejectionReason(of: pod, isReplacement: true),
       reason.contains(bytes: "violates PodSecurity")
@@ -173,7 +173,7 @@ public struct ProjectStart: Sendable {
       var launched: Set<String> = []
       var started: Set<String> = []
       while true {
-        for service in project.services(after: started) where launched.insert(service.name).inserted
+        for service in project.startableServices(after: started) where launched.insert(service.name).inserted
         {
           group.addTask {
             try await start(service)
@@ -192,57 +192,57 @@ public struct ProjectStart: Sendable {
         if let other = project.service(named: dependency.service) {
           try await waitFor(dependency.condition, of: other)
         } else if let other = untouched.first(where: { $0.name == dependency.service }) {
-          try await projectClient.waitFor(Goal(dependency.condition, of: other), at: other.name)
+          try await projectClient.waitFor(ServiceWaitTarget(dependency.condition, of: other), at: other.name)
         }
       } catch let finding as ComposeFinding where !dependency.isRequired {
         projectClient.report("warning: \(finding)")
       }
     }
     let existing = workloads.first { $0.address.name == service.objectName }
-    let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
-    let desired = translation.controllableWorkload(of: service, filesName: name)
+    let name = retainedFilesName(of: service) ?? Hex.zeroPadded(Machine.randomUInt64())
+    let desired = translation.workloadWithControlSettings(of: service, filesName: name)
     if let existing, rerun.contains(existing.address) {
       try await projectClient.removeKeepingFiles(existing)
-    } else if let existing, filesName(of: service) != nil, existing.update(to: desired) == nil {
+    } else if let existing, retainedFilesName(of: service) != nil, existing.inPlaceUpdateWrite(to: desired) == nil {
       try await projectClient.reserveFiles(ofActive: existing, before: "updated")
     }
-    for write in existing?.preferringCurrentReplicas(to: service.replicas) ?? [] {
+    for write in existing?.scaleDownOrderWrites(to: service.replicas) ?? [] {
       do { try await projectClient.client.perform(write) } catch {
         if error.status != 404 { throw error }
       }
     }
-    try await projectClient.write(workload: desired, over: existing)
+    try await projectClient.createOrReplace(workload: desired, over: existing)
     if let existing { try await projectClient.resume(existing.containers, of: existing) }
-    if let existing, filesName(of: service) != nil { warn(aboutReplicasOf: existing, as: service) }
+    if let existing, retainedFilesName(of: service) != nil { warn(aboutReplicasOf: existing, as: service) }
     try await waitFor(.started, of: service)
-    if let existing { try await projectClient.removeHelper(existing.placeholderAddress) }
+    if let existing { try await projectClient.removeHelperPod(existing.placeholderAddress) }
   }
 
   private func warn(aboutReplicasOf existing: ServiceWorkload, as service: Service) {
-    if existing.removesAnyReplica(scalingTo: service.replicas) {
+    if existing.mayRemoveOlderReplicas(scalingTo: service.replicas) {
       projectClient.report(
         "warning: scaling down can remove any replica of \(service.name); "
           + "to recover its files outside of volumes, scale up to \(existing.replicas) again")
     }
     guard !rerun.contains(existing.address) else { return }
-    do { try existing.checkReplicas() } catch { projectClient.report("warning: \(error)") }
+    do { try existing.checkNoExitedReplica() } catch { projectClient.report("warning: \(error)") }
   }
 
   /// Returns the name of the existing containers' files, unless the containers are recreated.
-  private func filesName(of service: Service) -> String? {
+  private func retainedFilesName(of service: Service) -> String? {
     let existing = workloads.first { !recreates && $0.address.name == service.objectName }
-    return existing?.filesName(keptFor: service, in: translation)
+    return existing?.retainedFilesName(keptFor: service, in: translation)
   }
 
-  private func waitFor(_ condition: Dependency.Condition, of service: Service) async throws {
-    let goal = Goal(condition, of: service, workload: translation.workload(of: service))
+  private func waitFor(_ condition: ServiceDependency.Condition, of service: Service) async throws {
+    let goal = ServiceWaitTarget(condition, of: service, workload: translation.workload(of: service))
     try await projectClient.waitFor(
       goal, at: "\(service.field.location): \(service.name)", named: service.name)
   }
 
-  private func seedVolumes(of service: Service) async throws {
-    let mounts = inventory.unseededMounts(of: service)
-    let pod = translation.seedPod(of: service, for: mounts)
+  private func initializeVolumes(of service: Service) async throws {
+    let mounts = inventory.uninitializedMounts(of: service)
+    let pod = translation.volumeInitializationPod(of: service, for: mounts)
     if mounts.isEmpty { return }
     projectClient.report("\(service.name) initializing volumes")
     try await projectClient.apply(pod)
@@ -266,7 +266,7 @@ public struct ProjectStart: Sendable {
     }
     for volume in mounts.compactMap(\.volume) {
       let mark: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
-      try await projectClient.client.patch(inventory.claim(of: volume).path, merging: mark)
+      try await projectClient.client.patch(inventory.claimAddress(of: volume).path, merging: mark)
     }
   }
 }

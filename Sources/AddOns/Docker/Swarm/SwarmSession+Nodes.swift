@@ -9,11 +9,11 @@ extension SwarmSession {
     _ node: SwarmNode, to availability: SwarmNode.Availability?, adding: [String],
     removing: [String]
   ) async throws {
-    try await client.perform(node.update(to: availability, adding: adding, removing: removing))
+    try await client.perform(node.updateWrite(to: availability, adding: adding, removing: removing))
     if availability == .drain {
       try await delete(tasks(of: services()).filter { $0.node == node.name }.map(\.address))
     }
-    try await repairMesh(in: state())
+    try await repairRoutingMesh(in: fetchState())
   }
 
   public func remove(_ node: SwarmNode, isForced: Bool) async throws {
@@ -24,10 +24,10 @@ extension SwarmSession {
         "warning: node \(node.name) will register again because its node agent is running; "
           + "to remove it permanently, run `keelson reset` on its host")
     }
-    try await repairMesh(in: state())
+    try await repairRoutingMesh(in: fetchState())
   }
 
-  func repairMesh(in state: SwarmState) async throws {
+  func repairRoutingMesh(in state: SwarmState) async throws {
     for write in RoutingMesh(state).repairWrites { try await client.perform(write) }
   }
 }

@@ -4,17 +4,17 @@ import KubeClient
 import KubeClientCore
 
 extension SwarmSession {
-  public enum Change: Sendable { case creation, update, rollback }
+  public enum ServiceChangeKind: Sendable { case creation, update, rollback }
 
   /// Writes the service's objects, and does not wait for its tasks.
-  public func deploy(_ spec: SwarmServiceSpec, as change: Change) async throws -> ServicePlan {
-    let state = try await state()
+  public func deploy(_ spec: SwarmServiceSpec, as change: ServiceChangeKind) async throws -> ServicePlan {
+    let state = try await fetchState()
     let plan = try ServicePlan(spec, in: state, isRollback: change == .rollback)
     if change == .creation, plan.existing != nil {
       throw SwarmError.exists(noun: "service", name: spec.name)
     }
-    try await check(plan)
-    try await repairMesh(in: state)
+    try await validateWithDryRun(plan)
+    try await repairRoutingMesh(in: state)
     try await execute(plan)
     return plan
   }
@@ -27,7 +27,7 @@ extension SwarmSession {
   }
 
   public func remove(_ service: SwarmService) async throws {
-    try await delete(state().parts(of: service.spec))
+    try await delete(fetchState().objectAddresses(of: service.spec))
   }
 
   public func logs(of spec: SwarmServiceSpec, output: @escaping @Sendable (String) -> Void)
@@ -37,15 +37,15 @@ extension SwarmSession {
   }
 
   /// Validates the workload with a dry run.
-  func check(_ plan: ServicePlan) async throws {
+  func validateWithDryRun(_ plan: ServicePlan) async throws {
     try await ensureNamespace(named: plan.spec.namespace)
-    try await ProjectStart(plan.translation, by: projectClient(plan.spec.namespace)).checkNames()
+    try await ComposeUpOperation(plan.translation, by: projectClient(plan.spec.namespace)).checkClaimNames()
     try await projectClient(plan.spec.namespace).apply(plan.workload, dryRun: true)
   }
 
   func execute(_ plan: ServicePlan) async throws {
     let projectClient = projectClient(plan.spec.namespace)
-    try await ProjectStart(plan.translation, by: projectClient).prepareVolumes()
+    try await ComposeUpOperation(plan.translation, by: projectClient).prepareVolumes()
     try await delete(plan.obsolete)
     for object in plan.supportingObjects + [plan.workload] { try await projectClient.apply(object) }
   }

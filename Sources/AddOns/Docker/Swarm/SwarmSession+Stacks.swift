@@ -4,17 +4,17 @@ import KubeClientCore
 extension SwarmSession {
   /// Creates or updates the stack's objects. No service or file changes unless all plans are valid.
   public func deploy(_ stack: Stack, prunes: Bool) async throws -> [ServicePlan] {
-    let before = try await state()
+    let before = try await fetchState()
     let orphans = before.services.filter { service in
       prunes && service.spec.stack == stack.name
         && !stack.specs.contains { $0.name == service.name }
     }
     var state = before
-    for orphan in orphans { state.forget(orphan.spec) }
+    for orphan in orphans { state.releasePortsAndNames(orphan.spec) }
     for file in stack.files { try state.put(file) }
-    for plan in try state.plans(for: stack.specs) { try await check(plan) }
+    for plan in try state.plans(for: stack.specs) { try await validateWithDryRun(plan) }
 
-    try await repairMesh(in: before)
+    try await repairRoutingMesh(in: before)
     try await remove(orphans, in: before)
     for file in stack.files {
       if !before.files.contains(where: { $0.address == file.address }) {
@@ -36,7 +36,7 @@ extension SwarmSession {
 
   /// Removes a stack. As in Docker, volumes are retained, and so is their namespace.
   public func remove(stack name: String) async throws {
-    let state = try await state()
+    let state = try await fetchState()
     let services = state.services.filter { $0.spec.stack == name }
     let files = state.files.filter { $0.stack == name }
     if services.isEmpty, files.isEmpty { warn("Nothing found in stack: \(name)") }
@@ -50,7 +50,7 @@ extension SwarmSession {
   private func remove(_ services: [SwarmService], in state: SwarmState) async throws {
     for service in services {
       output("Removing service \(service.name)")
-      try await delete(state.parts(of: service.spec))
+      try await delete(state.objectAddresses(of: service.spec))
     }
   }
 }

@@ -20,7 +20,7 @@ public struct SwarmSession: Sendable {
     self.warn = warn
   }
 
-  public func nodes() async throws -> [SwarmNode] { SwarmNode.all(try await list("v1", "Node")) }
+  public func nodes() async throws -> [SwarmNode] { SwarmNode.makeNodes(try await list("v1", "Node")) }
 
   public func services() async throws -> [SwarmService] {
     let network = try await list("v1", "Service", labelled: SwarmMetadata.managed)
@@ -38,29 +38,29 @@ public struct SwarmSession: Sendable {
   }
 
   public func service(_ reference: String) async throws -> SwarmService {
-    try await services().find("service", reference)
+    try await services().findByNameOrID("service", reference)
   }
 
   public func tasks(of services: [SwarmService]) async throws -> [SwarmTask] {
     let pods = try await list("v1", "Pod", labelled: SwarmMetadata.managed)
-    return services.flatMap { SwarmTask.all(of: $0, among: pods) }
+    return services.flatMap { SwarmTask.tasks(of: $0, among: pods) }
   }
 
-  public func files(_ kind: SwarmFile.Kind) async throws -> [SwarmFile] {
+  public func files(_ kind: SwarmSecretOrConfig.Kind) async throws -> [SwarmSecretOrConfig] {
     try await list(
       "v1", kind.objectKind, in: SwarmMetadata.defaultNamespace, labelled: SwarmMetadata.original
     )
-    .map { SwarmFile(kind, object: $0) }
+    .map { SwarmSecretOrConfig(kind, object: $0) }
   }
 
-  func state() async throws -> SwarmState {
+  func fetchState() async throws -> SwarmState {
     var state = SwarmState()
     state.nodes = try await nodes()
     state.services = try await services()
     state.networkServices = try await list("v1", "Service")
     state.supportingObjects = try await list(
       "networking.k8s.io/v1", "NetworkPolicy", labelled: SwarmMetadata.managed)
-    for kind in SwarmFile.Kind.allCases {
+    for kind in SwarmSecretOrConfig.Kind.allCases {
       state.files += try await files(kind)
       state.supportingObjects += try await list(
         "v1", kind.objectKind, labelled: SwarmMetadata.copyOf)
@@ -74,7 +74,7 @@ public struct SwarmSession: Sendable {
     let address = ObjectAddress("v1", "Namespace", name: name)
     guard let existing = try await client.get(address.path) else {
       return try await projectClient(name).apply(
-        address.object(["metadata": ["labels": [SwarmMetadata.managed: ""]]]))
+        address.makeObject(["metadata": ["labels": [SwarmMetadata.managed: ""]]]))
     }
     guard existing["metadata"]?["labels"]?[SwarmMetadata.managed]?.string != nil else {
       throw SwarmError.foreignNamespace(name)

@@ -6,7 +6,7 @@ extension JSONValue {
   subscript(at path: String) -> JSONValue {
     get { path.split(byte: ".").reduce(self) { $0[key: String($1)] } }
     set {
-      let (head, tail) = path.cut(at: ".")
+      let (head, tail) = path.splitOnce(at: ".")
       if let tail { self[key: head][at: tail] = newValue } else { self[key: head] = newValue }
     }
   }

@@ -7,7 +7,7 @@ import MesosCore
 import Transport
 
 /// The readers of `/v2/events`.
-final class EventStreams {
+final class MarathonEventSubscribers {
   private var readers: [(call: AddOnCall, types: Set<String>)] = []
   private var heartbeat: RepeatingTimer?
 
@@ -19,7 +19,7 @@ final class EventStreams {
   }
 
   /// Sends all future events of these types to the call. An empty set selects all types.
-  func attach(_ call: AddOnCall, types: Set<String>) {
+  func subscribe(_ call: AddOnCall, types: Set<String>) {
     let address = call.request.peer.host
     call.onClose = { [self] in
       readers.removeAll { $0.call === call }

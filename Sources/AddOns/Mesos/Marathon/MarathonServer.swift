@@ -11,8 +11,8 @@ public import Transport
 
 /// The I/O layer around `Marathon`. It serves reads immediately, and applies changes one at a time.
 public final class MarathonServer: AddOnService {
-  private let controller: APIController<Marathon>
-  private let events: EventStreams
+  private let controller: APIController<MarathonController>
+  private let events: MarathonEventSubscribers
   private let client: APIClient
   private let loop: EventLoop
   /// The queued changes. The first one is in progress.
@@ -24,23 +24,23 @@ public final class MarathonServer: AddOnService {
   public init(defaultImage: String, client: APIClient, loop: EventLoop, logger: Logger) {
     self.client = client
     self.loop = loop
-    events = EventStreams(loop: loop)
-    controller = APIController(Marathon(defaultImage: defaultImage), client: client, logger: logger)
+    events = MarathonEventSubscribers(loop: loop)
+    controller = APIController(MarathonController(defaultImage: defaultImage), client: client, logger: logger)
     controller.afterDecision = { [unowned self] in
       events.publish(controller.decisions.takeEvents(now: Machine.wallTime()))
     }
     controller.start()
   }
 
-  public func permissions(for request: HTTPRequest) -> [AccessPermission] {
-    func right(to verb: String) -> AccessPermission {
-      AccessPermission(verb, "marathondeployments", group: "keelson.dev", in: Marathon.namespace)
+  public func requiredPermissions(for request: HTTPRequest) -> [AccessPermission] {
+    func permission(to verb: String) -> AccessPermission {
+      AccessPermission(verb, "marathondeployments", group: "keelson.dev", in: MarathonController.namespace)
     }
     if request.path == "/ping" { return [] }
-    if request.method == "GET" { return [right(to: "list")] }
+    if request.method == "GET" { return [permission(to: "list")] }
     // An app can do everything that a pod can, so creating one requires the permission to create
     // pods.
-    return [right(to: "create"), AccessPermission("create", "pods", in: Marathon.namespace)]
+    return [permission(to: "create"), AccessPermission("create", "pods", in: MarathonController.namespace)]
   }
 
   public func serve(_ call: AddOnCall) {
@@ -56,30 +56,30 @@ public final class MarathonServer: AddOnService {
       return call.respond(
         MarathonResponse(.badRequest, message: "the URL is not percent-encoded UTF-8"))
     }
-    let caller = Caller(
+    let caller = DeploymentRequester(
       user: call.user, address: sent.peer.host, method: sent.method.text, path: path)
     let request = MarathonRequest(
       caller, query: query, authority: sent.authority.text, body: sent.body)
     switch (sent.method.text, path) {
     case (_, "/ping"): call.respond(.ok, ["content-type": "text/plain"], body: "pong")
-    case ("GET", "/v2/events"): events.attach(call, types: Set(query.values(of: "event_type")))
+    case ("GET", "/v2/events"): events.subscribe(call, types: Set(query.values(of: "event_type")))
     case ("GET", _): call.respond(handle(request))
     case _ where changes.count >= Self.changesMax:
       call.respond(
         MarathonResponse(.serviceUnavailable, message: "too many pending changes; try again"))
     default:
       changes.append((call, request))
-      if changes.count == 1 { startChange() }
+      if changes.count == 1 { startNextChange() }
     }
   }
 
   private func handle(_ request: MarathonRequest) -> MarathonResponse {
-    controller.decisions.response(request, from: controller.cache, now: Machine.wallTime())
+    controller.decisions.handleRequest(request, from: controller.cache, now: Machine.wallTime())
   }
 
   /// Starts the first queued change. A conflict means that the cache was stale, so the request is
   /// retried a few times.
-  private func startChange(retries: Int = 3) {
+  private func startNextChange(retries: Int = 3) {
     guard let request = changes.first?.request else { return }
     let (response, server) = (handle(request), LoopBound(self, on: loop))
     Task(executorPreference: loop) { [client] in
@@ -92,21 +92,21 @@ public final class MarathonServer: AddOnService {
         }
         server.value.finishChange(with: response)
       } catch {
-        server.value.failChange(error, retries: retries)
+        server.value.retryOrFailChange(error, retries: retries)
       }
     }
   }
 
-  private func failChange(_ failure: APIFailure, retries: Int) {
+  private func retryOrFailChange(_ failure: APIFailure, retries: Int) {
     guard failure.status == 409, retries > 0 else {
       return finishChange(with: MarathonResponse(failure: failure))
     }
-    loop.schedule(after: .milliseconds(100)) { [self] in startChange(retries: retries - 1) }
+    loop.schedule(after: .milliseconds(100)) { [self] in startNextChange(retries: retries - 1) }
   }
 
   private func finishChange(with response: MarathonResponse) {
     let call = changes.removeFirst().call
-    startChange()
+    startNextChange()
     call.respond(response)
   }
 }

@@ -16,7 +16,7 @@ public final class OffersServer: AddOnService {
   /// Starts watching the cluster immediately. A task that specifies no image runs in
   /// `defaultImage`.
   public init(defaultImage: String, client: APIClient, logger: Logger) {
-    let master = Master(defaultImage: defaultImage, seed: Machine.randomWord())
+    let master = Master(defaultImage: defaultImage, seed: Machine.randomUInt64())
     controller = APIController(master, client: client, logger: logger)
     controller.afterDecision = { [weak self] in self?.performEffects() }
     controller.start()
@@ -24,7 +24,7 @@ public final class OffersServer: AddOnService {
 
   /// Requires the permissions that the framework's user would need to manage its tasks with
   /// kubectl.
-  public func permissions(for request: HTTPRequest) -> [AccessPermission] {
+  public func requiredPermissions(for request: HTTPRequest) -> [AccessPermission] {
     guard request.path != "/health" else { return [] }
     return ["create", "delete"].map { AccessPermission($0, "pods", in: OfferNames.taskNamespace) }
   }
@@ -38,14 +38,14 @@ public final class OffersServer: AddOnService {
     calls[lastCall] = call
     call.onClose = { [self, id = lastCall] in
       calls[id] = nil
-      controller.decisions.closed(id, now: Machine.wallTime())
-      controller.wake()
+      controller.decisions.handleConnectionClosed(id, now: Machine.wallTime())
+      controller.requestFullReconcile()
     }
     controller.decisions.receive(
       call.request.body, as: lastCall, from: call.user,
       streamID: call.request.fields["mesos-stream-id"]?.text, now: Machine.wallTime())
     performEffects()
-    controller.wake()
+    controller.requestFullReconcile()
   }
 
   private func performEffects() {
@@ -58,7 +58,7 @@ public final class OffersServer: AddOnService {
           "content-type": "application/json", "mesos-stream-id": Bytes(streamID),
         ])
       case .send(let id, let events): calls[id]?.send(RecordIO.encode(events))
-      case .endStream(let id): calls.removeValue(forKey: id)?.end()
+      case .endStream(let id): calls.removeValue(forKey: id)?.endResponse()
       }
     }
   }

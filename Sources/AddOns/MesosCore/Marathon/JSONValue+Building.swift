@@ -4,14 +4,14 @@ import KubeClientCore
 
 /// Shorthands for building JSON. A missing value becomes null, which `canonical` omits.
 extension JSONValue {
-  static func real(_ number: Double) -> JSONValue {
+  static func double(_ number: Double) -> JSONValue {
     if let exact = Int(exactly: number) { return .integer(exact) }
     return JSONNumber(number).map(JSONValue.number) ?? .null
   }
 
-  static func time(_ time: WallTime?) -> JSONValue { .text(time?.marathonText) }
+  static func marathonTimestamp(_ time: WallTime?) -> JSONValue { .optionalString(time?.marathonText) }
 
-  func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+  func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
   /// Returns the object with these members replaced. A null removes a member.
   func replacing(_ members: JSONValue) -> JSONValue {
@@ -27,7 +27,7 @@ extension JSONValue {
   var canonical: JSONValue {
     switch self {
     case .null, .bool, .string: return self
-    case .number(let number): return number.double.map(JSONValue.real) ?? self
+    case .number(let number): return number.double.map(JSONValue.double) ?? self
     case .array(let elements): return .array(elements.map(\.canonical))
     case .object(let object):
       let members = object.members.filter { !$0.value.isNull }.sorted { $0.name < $1.name }

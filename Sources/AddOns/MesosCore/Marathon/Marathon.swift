@@ -11,19 +11,19 @@ public import ReconcilerKit
 ///
 /// A call only stores a deployment. The controller executes it, so execution continues after a
 /// restart.
-public struct Marathon: Controller {
+public struct MarathonController: Controller {
   public static let namespace = "marathon"
 
   public let collections: [FollowedCollection] = [
     .history, .workloads, .services, .claims, .taskPods,
   ]
   private var view: MarathonView
-  private var lastReport: MarathonReport?
+  private var lastReport: MarathonJSONRenderer?
 
   public init(defaultImage: String) { view = MarathonView(defaultImage: defaultImage) }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
     view.observe(cache)
     return view.reconcile()
@@ -31,7 +31,7 @@ public struct Marathon: Controller {
 
   /// Handles a request. The response's writes must be in the cache before the next change is
   /// handled.
-  public mutating func response(
+  public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   )
     -> MarathonResponse
@@ -42,7 +42,7 @@ public struct Marathon: Controller {
     }
     do {
       var response = try MarathonCall(request: request, view: view, now: now).handle()
-      if request.flag("dryRun") == true { response.writes = [] }
+      if request.booleanParameter("dryRun") == true { response.writes = [] }
       return response
     } catch {
       return MarathonResponse(error.body, status: error.status)
@@ -51,7 +51,7 @@ public struct Marathon: Controller {
 
   /// Returns the events since the last call of this function.
   public mutating func takeEvents(now: WallTime) -> [MarathonEvent] {
-    let report = MarathonReport(view: view, now: now)
+    let report = MarathonJSONRenderer(view: view, now: now)
     defer { lastReport = report }
     return lastReport.map(report.events) ?? []
   }

@@ -27,7 +27,7 @@ struct MarathonError: Error {
     MarathonError(invalid: [(path, reason)])
   }
 
-  static func unknown(_ kind: String, _ id: some CustomStringConvertible, version: String? = nil)
+  static func notFound(_ kind: String, _ id: some CustomStringConvertible, version: String? = nil)
     -> MarathonError
   {
     MarathonError(

@@ -10,7 +10,7 @@ import Transport
 
 /// Serves the Prometheus HTTP API to clients inside the cluster. Other clients go through the API
 /// server.
-final class QueryPort: PlainHTTPDelegate {
+final class PrometheusAPIServer: PlainHTTPDelegate {
   typealias Parameters = [(String, String)]
 
   /// The handlers that return the `data` of a response, by path. They run on the event loop, and
@@ -30,7 +30,7 @@ final class QueryPort: PlainHTTPDelegate {
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
 
   init(
-    _ settings: MonitorSettings, storage: StorageHost, registry: MetricsRegistry, loop: EventLoop,
+    _ settings: MonitorSettings, storage: SeriesStoreHost, registry: MetricsRegistry, loop: EventLoop,
     logger: Logger
   ) throws {
     allowedClients = settings.allowedClients
@@ -64,7 +64,7 @@ final class QueryPort: PlainHTTPDelegate {
       return sendText(.ok, "ok\n", on: stream)
     }
     guard let tokens else { return route(request, on: stream) }
-    tokens.check(request.fields, for: [Self.readPermission]) { [self] result in
+    tokens.authorize(request.fields, for: [Self.readPermission]) { [self] result in
       guard case .failure(let failure) = result else { return route(request, on: stream) }
       let fields: HeaderFields = [
         "content-type": Bytes(Self.plainText),
@@ -98,7 +98,7 @@ final class QueryPort: PlainHTTPDelegate {
     }
     do {
       if let handler = handlers[path] {
-        return send(QueryAPI.success(try handler(parameters)), on: stream)
+        return send(QueryAPI.successResponse(try handler(parameters)), on: stream)
       }
     } catch {
       return send(QueryAPI.badRequest("\(error)"), on: stream)

@@ -13,13 +13,13 @@ final class QueryQueue {
   private var loggedFailures: Set<String> = []
   private let durations: Histogram
   private let workers: WorkerPool
-  private let storage: StorageHost
+  private let storage: SeriesStoreHost
   private let loop: EventLoop
   private let logger: Logger
 
   private struct Query {
     let path: String
-    let parameters: QueryPort.Parameters
+    let parameters: PrometheusAPIServer.Parameters
     let stream: HTTPStreamID
     let completion: (QueryAPI.Response?) -> Void
   }
@@ -27,7 +27,7 @@ final class QueryQueue {
   private static let runningMax = 4
   private static let waitingMax = 500
 
-  init(storage: StorageHost, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
+  init(storage: SeriesStoreHost, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
     throws(Errno)
   {
     workers = try WorkerPool(threads: Self.runningMax)
@@ -42,16 +42,16 @@ final class QueryQueue {
 
   /// `completion` gets nil if the API has no such path.
   func submit(
-    _ path: String, _ parameters: QueryPort.Parameters, for stream: HTTPStreamID,
+    _ path: String, _ parameters: PrometheusAPIServer.Parameters, for stream: HTTPStreamID,
     completion: @escaping (QueryAPI.Response?) -> Void
   ) {
     guard waiting.count < Self.waitingMax else {
       return completion(
-        QueryAPI.unavailable("\(Self.waitingMax) queries are already queued; try again later"))
+        QueryAPI.unavailableResponse("\(Self.waitingMax) queries are already queued; try again later"))
     }
     waiting.append(
       Query(path: path, parameters: parameters, stream: stream, completion: completion))
-    runNext()
+    runNextQuery()
   }
 
   /// Drops the query of a client that has disconnected, unless it is already running.
@@ -59,7 +59,7 @@ final class QueryQueue {
     waiting.removeAll { $0.stream == stream }
   }
 
-  private func runNext() {
+  private func runNextQuery() {
     guard runningCount < Self.runningMax, !waiting.isEmpty else { return }
     runningCount += 1
     let query = waiting.removeFirst()
@@ -68,7 +68,7 @@ final class QueryQueue {
     let start = Machine.now()
     loop.offload(to: workers) {
       path == "/api/v1/status/tsdb"
-        ? QueryAPI.success(StatusEndpoints.storage(snapshot.headContents()))
+        ? QueryAPI.successResponse(StatusEndpoints.tsdbStatus(snapshot.headContents()))
         : QueryAPI.handle(path: path, parameters: parameters, now: now, source: snapshot)
     } completion: { [self] response in
       if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }
@@ -76,7 +76,7 @@ final class QueryQueue {
       for warning in warnings where loggedFailures.insert(warning).inserted { logger.warn(warning) }
       query.completion(response.map { QueryAPI.adding(warnings, to: $0) })
       runningCount -= 1
-      runNext()
+      runNextQuery()
     }
   }
 }

@@ -8,10 +8,10 @@ import Transport
 /// The connection that carries one `SMTPSession`. Its timeout keeps it alive until it finishes.
 final class MailConnection: ChannelDelegate {
   /// Receives the result, and whether the server was reachable.
-  typealias Completion = (Integration.DeliveryResult, _ wasConnected: Bool) -> Void
+  typealias Completion = (ReceiverIntegration.DeliveryResult, _ wasConnected: Bool) -> Void
 
   private var session: SMTPSession
-  private let tls: TargetTLS
+  private let tls: TargetTLSContext
   private let serverName: String
   private var completion: Completion?
   private var channel: Channel?
@@ -19,7 +19,7 @@ final class MailConnection: ChannelDelegate {
 
   private static let timeout = Duration.seconds(30)
 
-  init(_ session: SMTPSession, tls: TargetTLS, serverName: String, completion: @escaping Completion)
+  init(_ session: SMTPSession, tls: TargetTLSContext, serverName: String, completion: @escaping Completion)
   {
     (self.session, self.tls, self.serverName, self.completion) = (
       session, tls, serverName, completion

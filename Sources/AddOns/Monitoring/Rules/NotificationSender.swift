@@ -9,7 +9,7 @@ import Transport
 
 /// Sends notifications. They are rare, so each has its own lookup and connection.
 final class NotificationSender {
-  typealias Completion = (Integration.DeliveryResult) -> Void
+  typealias Completion = (ReceiverIntegration.DeliveryResult) -> Void
 
   /// The threads for DNS lookups and TLS handshakes.
   private let dialers: WorkerPool
@@ -18,7 +18,7 @@ final class NotificationSender {
 
   private struct Message {
     let body: String
-    let integration: Integration
+    let integration: ReceiverIntegration
     let completion: Completion
     /// The request that follows a redirect.
     var request: ExternalRequest?
@@ -34,7 +34,7 @@ final class NotificationSender {
 
   /// Calls `completion` once, on the loop.
   func post(
-    _ body: String, to integration: Integration, listed: [String: [JSONValue]] = [:],
+    _ body: String, to integration: ReceiverIntegration, listed: [String: [JSONValue]] = [:],
     completion: @escaping Completion
   ) {
     let objects = ClusterObjects(listed)
@@ -44,7 +44,7 @@ final class NotificationSender {
     case .found(let target):
       deliver(Message(body: body, integration: integration, completion: completion), to: target)
     case .needs(let path):
-      list(path, orFail: completion) { [self] objects in
+      listObjects(path, orFail: completion) { [self] objects in
         post(
           body, to: integration, listed: listed.merging([path: objects]) { $1 },
           completion: completion)
@@ -52,7 +52,7 @@ final class NotificationSender {
     }
   }
 
-  private func list(
+  private func listObjects(
     _ path: String, orFail fail: @escaping Completion, then proceed: @escaping ([JSONValue]) -> Void
   ) {
     let (fail, proceed) = (LoopBound(fail, on: loop), LoopBound(proceed, on: loop))
@@ -71,7 +71,7 @@ final class NotificationSender {
   private func deliver(_ message: Message, to target: NotificationTarget) {
     let proxy: HTTPProxy?
     do {
-      proxy = try target.proxy(from: HTTPProxies(environment: Machine.environmentValue))
+      proxy = try target.proxy(from: HTTPProxySettings(environment: Machine.environmentValue))
     } catch {
       return message.completion(.failure(reason: error.description))
     }
@@ -81,11 +81,11 @@ final class NotificationSender {
     let chosenProxy = target.proxyURL == nil ? nil : proxy?.url
     loop.offload(to: dialers) {
       Result { () throws(ResolveError) -> (checked: [SocketAddress], proxy: [SocketAddress]) in
-        guard proxy != nil else { return (try Resolver.resolve(host, port: port), []) }
+        guard proxy != nil else { return (try HostNameResolver.resolve(host, port: port), []) }
         // Often only the proxy can resolve external names.
-        let known = isPrivileged ? nil : try? Resolver.resolve(host, port: port)
+        let known = isPrivileged ? nil : try? HostNameResolver.resolve(host, port: port)
         guard let chosenProxy else { return (known ?? [], []) }
-        return (known ?? [], try Resolver.resolve(chosenProxy.host, port: 0))
+        return (known ?? [], try HostNameResolver.resolve(chosenProxy.host, port: 0))
       }
     } completion: { [self] outcome in
       switch outcome {
@@ -100,7 +100,7 @@ final class NotificationSender {
           proxy == nil
           ? addresses.map { Endpoint(host: $0.host.description, port: $0.port) }
           : [Endpoint(host: host, port: port)]
-        let pinned = proxyAddresses.first.flatMap { proxy?.at($0.host.address) } ?? proxy
+        let pinned = proxyAddresses.first.flatMap { proxy?.withAddress($0.host.address) } ?? proxy
         if target.mail != nil { return sendMail(message, to: target, at: addresses[...]) }
         send(message, to: target, at: endpoints[...], through: pinned)
       }
@@ -112,9 +112,9 @@ final class NotificationSender {
     _ message: Message, to target: NotificationTarget, at addresses: ArraySlice<SocketAddress>
   ) {
     guard var session = target.mail, let address = addresses.first else {
-      return message.completion(Self.unresolved(target))
+      return message.completion(Self.unresolvedHostResult(target))
     }
-    guard let tls = Self.tls(of: target, for: message) else { return }
+    guard let tls = Self.makeTLSContext(of: target, for: message) else { return }
     session.message = message.body
     let connection = MailConnection(
       session, tls: tls, serverName: target.tls.serverName ?? target.url.host
@@ -129,10 +129,10 @@ final class NotificationSender {
     _ message: Message, to target: NotificationTarget, at endpoints: ArraySlice<Endpoint>,
     through proxy: HTTPProxy?
   ) {
-    guard let endpoint = endpoints.first else { return message.completion(Self.unresolved(target)) }
-    var tls: TargetTLS?
+    guard let endpoint = endpoints.first else { return message.completion(Self.unresolvedHostResult(target)) }
+    var tls: TargetTLSContext?
     if target.url.scheme == "https" {
-      guard let created = Self.tls(of: target, for: message) else { return }
+      guard let created = Self.makeTLSContext(of: target, for: message) else { return }
       tls = created
     }
     let request = message.request ?? target.request(body: message.body)
@@ -142,7 +142,7 @@ final class NotificationSender {
       .send(request, to: server, timeout: Self.timeout) { [self, tls] outcome in
         extendLifetime(tls)
         switch outcome {
-        case .success(let response): finish(message, request, response, from: target)
+        case .success(let response): handleResponse(message, request, response, from: target)
         case .failure(.unreachable) where endpoints.count > 1:
           send(message, to: target, at: endpoints.dropFirst(), through: proxy)
         case .failure(let error): message.completion(.failure(reason: "\(error)"))
@@ -150,7 +150,7 @@ final class NotificationSender {
       }
   }
 
-  private func finish(
+  private func handleResponse(
     _ message: Message, _ request: ExternalRequest, _ response: HTTPResponse,
     from target: NotificationTarget
   ) {
@@ -171,16 +171,16 @@ final class NotificationSender {
         retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())))
   }
 
-  private static func tls(of target: NotificationTarget, for message: Message) -> TargetTLS? {
+  private static func makeTLSContext(of target: NotificationTarget, for message: Message) -> TargetTLSContext? {
     do {
-      return try TargetTLS(target.tls)
+      return try TargetTLSContext(target.tls)
     } catch {
       message.completion(.failure(reason: "invalid TLS configuration: \(error)"))
       return nil
     }
   }
 
-  private static func unresolved(_ target: NotificationTarget) -> Integration.DeliveryResult {
+  private static func unresolvedHostResult(_ target: NotificationTarget) -> ReceiverIntegration.DeliveryResult {
     .failure(reason: "cannot resolve \(target.address.host) to an IP address")
   }
 }

@@ -17,7 +17,7 @@ final class RulerHost {
   private let writer: WorkerPool
   private let sender: NotificationSender
   private let file: String
-  private let storage: StorageHost
+  private let storage: SeriesStoreHost
   private let client: APIClient
   private let loop: EventLoop
   private let logger: Logger
@@ -25,14 +25,14 @@ final class RulerHost {
   private static let stopTimeMax = Duration.seconds(3)
 
   init(
-    directory: String, externalURL: String, storage: StorageHost, client: APIClient,
+    directory: String, externalURL: String, storage: SeriesStoreHost, client: APIClient,
     loop: EventLoop,
     logger: Logger
   )
     throws(Errno)
   {
     file = directory + "/alerts.json"
-    let saved = Self.restore(file, logger: logger)
+    let saved = Self.loadSavedAlerts(file, logger: logger)
     host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
     evaluators = try WorkerPool(threads: 2)
     writer = try WorkerPool(threads: 1)
@@ -42,14 +42,14 @@ final class RulerHost {
     self.loop = loop
     self.logger = logger
     host.setEffectHandler { [unowned self] in perform($0) }
-    follow("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
-    follow("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
+    watchCollection("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
+    watchCollection("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
   }
 
-  func serve(on port: QueryPort) {
+  func registerHandlers(on port: PrometheusAPIServer) {
     port.handlers["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
     port.handlers["/api/v1/rules"] = { [host] parameters in
-      host.core.rulesPage(type: parameters.first { $0.0 == "type" }?.1)
+      host.core.rulesResponse(type: parameters.first { $0.0 == "type" }?.1)
     }
   }
 
@@ -61,7 +61,7 @@ final class RulerHost {
     host.close()
   }
 
-  private static func restore(_ file: String, logger: Logger) -> SavedAlerts {
+  private static func loadSavedAlerts(_ file: String, logger: Logger) -> SavedAlerts {
     do {
       if Files.exists(file) { return try SavedAlerts(Files.read(file)) }
     } catch {
@@ -72,7 +72,7 @@ final class RulerHost {
     return SavedAlerts()
   }
 
-  private func follow(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
+  private func watchCollection(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
     let host = LoopBound(host, on: loop)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
       var (copy, isInterrupted, hasListed) = (CollectionCache(), false, false)
@@ -84,7 +84,7 @@ final class RulerHost {
               ["path": path, "reason": failure])
           }
           isInterrupted = true
-          let problem = Problem(
+          let problem = OperationalProblem(
             .other, "no alerts are sent, because their configuration cannot be read: \(failure)",
             fix: "check the API server, or run 'keelson addon enable monitoring' again")
           ProcessProblems.set(hasListed ? [] : [problem], of: path)
@@ -102,7 +102,7 @@ final class RulerHost {
   private func perform(_ effect: Ruler.Effect) {
     switch effect {
     case .wake(let instant):
-      host.wake(at: instant)
+      host.scheduleTick(at: instant)
       ProcessProblems.set(host.core.problems, of: "notifications")
     case .save(let alerts): save(alerts)
     case .warn(let warning): report(warning)
@@ -116,7 +116,7 @@ final class RulerHost {
     case .append(let samples):
       for (labels, sample) in samples {
         var series = SeriesHandle(labels)
-        _ = storage.write { $0.append(sample, to: &series) }
+        _ = storage.withWriter { $0.append(sample, to: &series) }
       }
     case .post(let body, let webhook):
       unfinishedCount += 1
@@ -147,7 +147,7 @@ final class RulerHost {
     // The task needs no owner, because the request's timeout bounds it.
     Task(executorPreference: loop) { [client, logger] in
       do {
-        try await client.create(warning.event(at: Machine.wallTime()), in: path)
+        try await client.create(warning.kubernetesEvent(at: Machine.wallTime()), in: path)
       } catch {
         logger.warn(
           "failed to create an Event that reports a rule or notification problem",

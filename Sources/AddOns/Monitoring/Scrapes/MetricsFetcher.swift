@@ -15,7 +15,7 @@ final class MetricsFetcher {
   var builtInPages: [String: BuiltIn] = [:]
   /// The TLS contexts. Targets with the same settings share one, because the system's CA
   /// certificates use 1 MiB.
-  private var contexts: [ScrapeTLS: TargetTLS] = [:]
+  private var contexts: [ScrapeTLS: TargetTLSContext] = [:]
   /// The threads for DNS lookups and TLS handshakes.
   private let dialers: WorkerPool
   private let client: APIClient?
@@ -39,7 +39,7 @@ final class MetricsFetcher {
     case .url(let url):
       do {
         connection = try connection ?? connect(to: url, target.settings)
-        connection?.fetch { completion(Self.page(from: $0)) }
+        connection?.fetch { completion(Self.scrapeOutcome(from: $0)) }
       } catch {
         completion(.failure(.requestFailed(reason: "invalid TLS configuration: \(error)")))
       }
@@ -53,7 +53,7 @@ final class MetricsFetcher {
   private func connect(to url: URL, _ settings: ScrapeSettings) throws -> TargetConnection {
     var channel = ChannelSettings(workers: dialers)
     if url.scheme == "https" {
-      let tls = try contexts[settings.tls] ?? TargetTLS(settings.tls)
+      let tls = try contexts[settings.tls] ?? TargetTLSContext(settings.tls)
       contexts[settings.tls] = tls
       channel.tls = tls.context
     }
@@ -70,7 +70,7 @@ final class MetricsFetcher {
       let outcome: Outcome
       do {
         let response = try await client.send("GET", path, timeout: timeout)
-        outcome = MetricsFetcher.page(from: .success(response))
+        outcome = MetricsFetcher.scrapeOutcome(from: .success(response))
       } catch {
         outcome = .failure(.requestFailed(reason: "\(error)"))
       }
@@ -78,7 +78,7 @@ final class MetricsFetcher {
     }
   }
 
-  private static func page(from result: HTTPClient.Outcome) -> Outcome {
+  private static func scrapeOutcome(from result: HTTPClient.Outcome) -> Outcome {
     Result { () throws(ScrapeFailure) in
       let response = try result.mapError { ScrapeFailure.requestFailed(reason: "\($0)") }.get()
       return try ScrapeResponse(

@@ -11,7 +11,7 @@ final class ScrapePool {
   var onProblem: (DiscoveryProblem) -> Void = { _ in }
   private var running: [ScrapeTarget.Identity: ScrapeLoop] = [:]
   private let metrics: ScrapeMetrics
-  private let storage: StorageHost
+  private let storage: SeriesStoreHost
   private let loop: EventLoop
   private let logger: Logger
 
@@ -29,7 +29,7 @@ final class ScrapePool {
   }
 
   init(
-    storage: StorageHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
+    storage: SeriesStoreHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
     logger: Logger
   ) throws(Errno) {
     fetcher = try MetricsFetcher(client: client, loop: loop)
@@ -43,17 +43,17 @@ final class ScrapePool {
   private var now: Int64 { Machine.wallTime().milliseconds }
 
   /// Replaces the set of targets. If two have the same identity, the first is used.
-  func scrape(_ targets: [ScrapeTarget]) {
+  func setTargets(_ targets: [ScrapeTarget]) {
     let desired = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
     for (identity, old) in running where desired[identity] != old.scraper.target {
       stop(old)
-      storage.write { old.scraper.markAllStale(at: now, into: &$0) }
+      storage.withWriter { old.scraper.markAllStale(at: now, into: &$0) }
       running[identity] = nil
     }
     for (identity, target) in desired where running[identity] == nil {
       let new = ScrapeLoop(target)
       running[identity] = new
-      scheduleScrape(new, at: new.schedule.first(after: now))
+      scheduleScrape(new, at: new.schedule.firstScrapeTime(after: now))
     }
     metrics.targets.set(running.count)
     fetcher.removeTLSContexts(except: Set(targets.map(\.settings.tls)))
@@ -77,7 +77,7 @@ final class ScrapePool {
       fetcher.fetch(target.scraper.target, over: &target.connection) { [self] outcome in
         guard !target.isStopped else { return }
         store(outcome, of: target, at: time, took: Machine.now() - start)
-        scheduleScrape(target, at: target.schedule.next(after: time, now: now))
+        scheduleScrape(target, at: target.schedule.nextScrapeTime(after: time, now: now))
       }
     }
   }
@@ -86,8 +86,8 @@ final class ScrapePool {
     _ outcome: MetricsFetcher.Outcome, of target: ScrapeLoop, at time: Int64, took: Duration
   ) {
     let last = target.scraper.lastScrape
-    let report = storage.write { target.scraper.store(outcome, at: time, took: took, into: &$0) }
-    metrics.count(report)
+    let report = storage.withWriter { target.scraper.store(outcome, at: time, took: took, into: &$0) }
+    metrics.record(report)
     let source = target.scraper.target.source
     switch (last?.failure, report.failure) {
     case (nil, let failure?): logger.warn("target is down", ["target": source, "reason": failure])

@@ -34,12 +34,12 @@ final class TargetConnection {
 }
 
 /// The TLS context for some targets.
-final class TargetTLS {
+final class TargetTLSContext {
   let context: TLSContext
   /// An in-memory file for a key from a Secret, because OpenSSL reads keys from files.
   private let keyFile: FileDescriptor
 
-  private struct UnusableIdentity: Error, CustomStringConvertible {
+  private struct InvalidClientCertificateError: Error, CustomStringConvertible {
     let description = "cert must be a PEM certificate, and keySecret its unencrypted private key"
   }
 
@@ -52,7 +52,7 @@ final class TargetTLS {
     case .skipVerification: settings.verification = .none
     }
     let text = if case .pem(let text) = configuration.identity { text } else { Bytes() }
-    let keyFile = try Files.seal(text, named: "credentials")
+    let keyFile = try Files.makeSealedExecutable(text, named: "credentials")
     let path = "/proc/self/fd/\(keyFile.rawValue)"
     switch configuration.identity {
     case nil: break
@@ -65,7 +65,7 @@ final class TargetTLS {
     } catch {
       // The path means nothing to the author of the Secret.
       switch error {
-      case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _): throw UnusableIdentity()
+      case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _): throw InvalidClientCertificateError()
       default: throw error
       }
     }

@@ -3,7 +3,7 @@ public import JSON
 import Objects
 
 /// Identifies the PrometheusRule or AlertmanagerConfig that defines a rule or a route.
-public struct Origin: Equatable, Sendable, CustomStringConvertible {
+public struct SourceObjectReference: Equatable, Sendable, CustomStringConvertible {
   public let namespace: String
   let name: String
   fileprivate let reference: JSONValue
@@ -26,7 +26,7 @@ public struct Origin: Equatable, Sendable, CustomStringConvertible {
 
 /// A warning for the author of an object that part of it does not work.
 public struct AlertingWarning: Equatable, Sendable {
-  public let origin: Origin
+  public let origin: SourceObjectReference
   public let reason: Reason
   public let message: String
 
@@ -40,7 +40,7 @@ public struct AlertingWarning: Equatable, Sendable {
   }
 
   /// Returns the Event that `kubectl describe` shows for the object.
-  public func event(at time: WallTime) -> JSONValue {
+  public func kubernetesEvent(at time: WallTime) -> JSONValue {
     [
       "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": .string(origin.name + "-")],
       "involvedObject": origin.reference, "type": "Warning", "reason": .string(reason.rawValue),

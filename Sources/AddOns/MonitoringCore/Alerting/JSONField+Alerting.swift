@@ -10,9 +10,9 @@ extension JSONField {
 
   func milliseconds(atLeast least: Int64 = 0) throws(JSONFieldError) -> Int64? {
     guard !text.isEmpty else { return nil }
-    guard let duration = Milliseconds.ofDuration(text) else {
+    guard let duration = MillisecondConversion.parseDuration(text) else {
       throw error(
-        "\(GoText.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m")
+        "\(GoStringFormatting.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m")
     }
     guard duration >= least else { throw error("must be at least \(least / 1000)s") }
     return duration
@@ -38,7 +38,7 @@ extension JSONField {
   }
 
   /// Returns an error for each member that is not in `known`.
-  func unsupported(beside known: [String]) -> [JSONFieldError] {
+  func unsupportedMemberErrors(beside known: [String]) -> [JSONFieldError] {
     names.filter { !known.contains($0) }.map {
       self[$0].error("is not supported; supported fields: \(known.joined(separator: ", "))")
     }
@@ -46,8 +46,8 @@ extension JSONField {
 
   /// Returns an error for each member that is not in `known`, which states that the member is
   /// ignored.
-  func ignored(beside known: [String]) -> [JSONFieldError] {
-    unsupported(beside: known).map { $0.withConsequence("The field is ignored") }
+  func ignoredMemberErrors(beside known: [String]) -> [JSONFieldError] {
+    unsupportedMemberErrors(beside: known).map { $0.withConsequence("The field is ignored") }
   }
 }
 

@@ -3,7 +3,7 @@ import JSON
 /// The parsed objects of one kind. Each is parsed, and its errors are reported, only when its
 /// `spec` has changed.
 struct ParsedObjects<Value> {
-  private var entries: [String: (origin: Origin, spec: JSONValue?, value: Value)] = [:]
+  private var entries: [String: (origin: SourceObjectReference, spec: JSONValue?, value: Value)] = [:]
 
   /// The values, sorted by their objects' namespaces and names.
   var values: [Value] { entries.valuesByKey.map(\.value) }
@@ -17,7 +17,7 @@ struct ParsedObjects<Value> {
     var (changed, warnings) = ([Value](), [AlertingWarning]())
     entries = [:]
     for object in objects {
-      let origin = Origin(object)
+      let origin = SourceObjectReference(object)
       if let known = before[origin.description], known.origin == origin,
         known.spec == object["spec"]
       {

@@ -9,24 +9,24 @@ extension Ruler {
   }
 
   /// The type `alert` or `record` omits the rules of the other kind.
-  public func rulesPage(type: String?) -> JSONValue {
-    ["groups": .array(groups.valuesByKey.map { $0.page(type: type) })]
+  public func rulesResponse(type: String?) -> JSONValue {
+    ["groups": .array(groups.valuesByKey.map { $0.groupJSON(type: type) })]
   }
 }
 
 extension ScheduledGroup {
-  fileprivate func page(type: String?) -> JSONValue {
+  fileprivate func groupJSON(type: String?) -> JSONValue {
     let rules = group.rules.filter { type != ($0.isAlerting ? "record" : "alert") }
     return [
       "name": .string(group.name), "file": .string(group.origin.description),
-      "rules": .array(rules.map(page)), "interval": seconds(group.intervalMilliseconds),
+      "rules": .array(rules.map(ruleJSON)), "interval": secondsJSON(group.intervalMilliseconds),
       "limit": .number(JSONNumber(Int64(group.limit))),
-      "evaluationTime": seconds(elapsedMilliseconds),
+      "evaluationTime": secondsJSON(elapsedMilliseconds),
       "lastEvaluation": JSONValue(time: state.evaluatedAt),
     ]
   }
 
-  private func page(of rule: MonitoringRule) -> JSONValue {
+  private func ruleJSON(of rule: MonitoringRule) -> JSONValue {
     let own = state.rules[rule.key]
     var page = JSONObject()
     page["type"] = rule.isAlerting ? "alerting" : "recording"
@@ -43,13 +43,13 @@ extension ScheduledGroup {
     page["annotations"] = JSONValue(labels: rule.annotations)
     page["alerts"] = .array(alerts.map(\.page))
     if case .success(let compiled) = rule.compiled {
-      page["duration"] = seconds(compiled.forMilliseconds)
-      page["keepFiringFor"] = seconds(compiled.keepFiringMilliseconds)
+      page["duration"] = secondsJSON(compiled.forMilliseconds)
+      page["keepFiringFor"] = secondsJSON(compiled.keepFiringMilliseconds)
     }
     return .object(page)
   }
 
-  private func seconds(_ milliseconds: Int64) -> JSONValue {
+  private func secondsJSON(_ milliseconds: Int64) -> JSONValue {
     let fraction = milliseconds.isMultiple(of: 1000) ? nil : JSONNumber(Double(milliseconds) / 1000)
     return .number(fraction ?? JSONNumber(milliseconds / 1000))
   }

@@ -18,7 +18,7 @@ public struct Ruler: Core {
     /// All current AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
-    case posted(to: Integration, Integration.DeliveryResult)
+    case posted(to: ReceiverIntegration, ReceiverIntegration.DeliveryResult)
     case saved
   }
 
@@ -27,7 +27,7 @@ public struct Ruler: Core {
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
     /// Send this notification body. The host must respond with `posted`.
-    case post(String, to: Integration)
+    case post(String, to: ReceiverIntegration)
     /// The host must respond with `saved`, even after a failure.
     case save(SavedAlerts)
     case warn(AlertingWarning)
@@ -38,7 +38,7 @@ public struct Ruler: Core {
   private let externalURL: String
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
-  private var configurations = ParsedObjects<Routing>()
+  private var configurations = ParsedObjects<AlertRoutingConfig>()
   /// The saved alerts, until the rules have been listed.
   private var restored: SavedAlerts?
   private var needsRouting = false
@@ -52,9 +52,9 @@ public struct Ruler: Core {
     notifier = Notifier(outboxes: saved.outboxes, externalURL: externalURL)
   }
 
-  public var problems: [Problem] { notifier.problems }
+  public var problems: [OperationalProblem] { notifier.problems }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.wall.milliseconds
     for event in events { handle(event, now: now, into: &effects) }
     // Before the rules are known, every alert would seem to have resolved.
@@ -64,13 +64,13 @@ public struct Ruler: Core {
         effects.append(.evaluate(evaluation))
       }
     }
-    if needsRouting { route(now: now) }
+    if needsRouting { routeFiringAlerts(now: now) }
     if needsSaving, !isSaving {
       (needsSaving, isSaving) = (false, true)
       effects.append(
         .save(SavedAlerts(groups: groups.mapValues(\.state), outboxes: notifier.outboxes)))
     }
-    effects += notifier.posts(now: now)
+    effects += notifier.startDuePosts(now: now)
     if let due = (groups.values.map(\.due) + [notifier.due]).compactMap({ $0 }).min() {
       // The wall clock may be changed in the meantime, so it is checked every minute.
       effects.append(.wake(at: moment.instant + .milliseconds(min(due - now, 60_000))))
@@ -82,13 +82,13 @@ public struct Ruler: Core {
     case .tick: break
     case .saved: isSaving = false
     case .rules(let objects): replaceRules(objects, now: now, into: &effects)
-    case .evaluated(let outcome): finish(outcome, now: now, into: &effects)
+    case .evaluated(let outcome): finishEvaluation(outcome, now: now, into: &effects)
     case .configurations(let objects):
-      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.warn)
+      effects += configurations.update(objects, by: AlertRoutingConfig.init).complaints.map(Effect.warn)
       notifier.configure(configurations.values)
       (needsRouting, needsSaving) = (true, true)
     case .posted(let webhook, let result):
-      if let warning = notifier.finish(webhook, result, now: now) {
+      if let warning = notifier.handleDeliveryResult(webhook, result, now: now) {
         effects.append(.warn(warning))
       }
       needsSaving = true
@@ -98,7 +98,7 @@ public struct Ruler: Core {
   private mutating func replaceRules(
     _ objects: [JSONValue], now: Int64, into effects: inout [Effect]
   ) {
-    let (changed, warnings) = ruleObjects.update(objects, by: RuleGroup.groups)
+    let (changed, warnings) = ruleObjects.update(objects, by: RuleGroup.parseGroups)
     effects += warnings.map(Effect.warn)
     for group in changed.joined() {
       let state = restored?.state(of: group, now: now) ?? GroupState()
@@ -115,7 +115,7 @@ public struct Ruler: Core {
     (restored, needsRouting, needsSaving) = (nil, true, true)
   }
 
-  private mutating func finish(
+  private mutating func finishEvaluation(
     _ outcome: GroupEvaluation.Outcome, now: Int64, into effects: inout [Effect]
   ) {
     guard var group = groups[outcome.groupKey] else { return }
@@ -127,12 +127,12 @@ public struct Ruler: Core {
       needsSaving = true
     }
     effects.append(.append(outcome.samples))
-    let warnings = group.finish(with: outcome.state, now: now)
+    let warnings = group.finishEvaluation(with: outcome.state, now: now)
     effects += warnings.prefix(AlertingWarning.countMax).map(Effect.warn)
     groups[outcome.groupKey] = group
   }
 
-  private mutating func route(now: Int64) {
+  private mutating func routeFiringAlerts(now: Int64) {
     let firing = groups.valuesByKey.flatMap { scheduled in
       scheduled.state.alerts.filter(\.isFiring).map { ($0, scheduled.group.origin) }
     }

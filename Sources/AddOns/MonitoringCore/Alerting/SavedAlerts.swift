@@ -5,7 +5,7 @@ import PromQL
 /// The alerts and the outboxes, as they are stored in a JSON file across restarts.
 public struct SavedAlerts: Sendable {
   private var groups: [String: GroupState] = [:]
-  private(set) var outboxes: [String: Outbox] = [:]
+  private(set) var outboxes: [String: NotificationOutbox] = [:]
 
   private static let version: JSONValue = 1
   /// How long a restored alert waits for new samples before it resolves. After a long downtime
@@ -14,7 +14,7 @@ public struct SavedAlerts: Sendable {
 
   public init() {}
 
-  init(groups: [String: GroupState], outboxes: [String: Outbox]) {
+  init(groups: [String: GroupState], outboxes: [String: NotificationOutbox]) {
     self.groups = groups
     self.outboxes = outboxes
   }
@@ -26,16 +26,16 @@ public struct SavedAlerts: Sendable {
       throw file["version"].error(
         "unsupported file format; expected version \(Self.version.text())")
     }
-    groups = try file["groups"].members { group in
-      GroupState(rules: try group.members { RuleState(alerts: try $0.elements.map(Alert.init)) })
+    groups = try file["groups"].mapMembers { group in
+      GroupState(rules: try group.mapMembers { RuleState(alerts: try $0.elements.map(Alert.init)) })
     }
-    outboxes = try file["outboxes"].members(Outbox.init(saved:))
+    outboxes = try file["outboxes"].mapMembers(NotificationOutbox.init(saved:))
   }
 
   public var bytes: Bytes {
-    let alerts = groups.json { $0.rules.json { .array($0.alerts.map(\.saved)) } }
+    let alerts = groups.jsonObject { $0.rules.jsonObject { .array($0.alerts.map(\.saved)) } }
     let file: JSONValue = [
-      "version": Self.version, "groups": alerts, "outboxes": outboxes.json(\.saved),
+      "version": Self.version, "groups": alerts, "outboxes": outboxes.jsonObject(\.saved),
     ]
     return Bytes(file.text())
   }
@@ -58,8 +58,8 @@ extension Alert {
     self.init(
       labels: field["labels"].labels, annotations: field["annotations"].labels,
       value: Double(field["value"].text) ?? .nan, generatorURL: field["generatorURL"].text,
-      activeSince: try field["activeSince"].time(),
-      firingSince: field["firingSince"].isPresent ? try field["firingSince"].time() : nil)
+      activeSince: try field["activeSince"].readTimestamp(),
+      firingSince: field["firingSince"].isPresent ? try field["firingSince"].readTimestamp() : nil)
   }
 
   fileprivate var saved: JSONValue {
@@ -72,11 +72,11 @@ extension Alert {
   }
 }
 
-extension Outbox {
+extension NotificationOutbox {
   fileprivate init(saved field: JSONField) throws(JSONFieldError) {
-    var groups: [Labels: Group] = [:]
+    var groups: [Labels: AlertGroup] = [:]
     for saved in field["groups"].elements {
-      var group = Group(notifiedAt: try saved["toldAt"].time())
+      var group = AlertGroup(notifiedAt: try saved["toldAt"].readTimestamp())
       for alert in try saved["alerts"].elements.map(Alert.init) {
         group.alerts[alert.labels] = alert
       }
@@ -97,18 +97,18 @@ extension Outbox {
 }
 
 extension JSONField {
-  fileprivate func time() throws(JSONFieldError) -> Int64 {
+  fileprivate func readTimestamp() throws(JSONFieldError) -> Int64 {
     guard let time = WallTime(rfc3339: text) else { throw error("invalid timestamp") }
     return time.milliseconds
   }
 
-  fileprivate func members<Value>(_ read: (JSONField) throws -> Value) rethrows -> [String: Value] {
+  fileprivate func mapMembers<Value>(_ read: (JSONField) throws -> Value) rethrows -> [String: Value] {
     try names.reduce(into: [:]) { $0[$1] = try read(self[$1]) }
   }
 }
 
 extension Dictionary where Key == String {
-  fileprivate func json(_ write: (Value) -> JSONValue) -> JSONValue {
+  fileprivate func jsonObject(_ write: (Value) -> JSONValue) -> JSONValue {
     .object(JSONObject(distinct: sortedByKey.map { JSONObject.Member(name: $0, value: write($1)) }))
   }
 }

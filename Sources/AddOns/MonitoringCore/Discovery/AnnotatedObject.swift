@@ -5,7 +5,7 @@ import PromQL
 /// A pod or a Service with the annotation `prometheus.io/scrape: "true"`.
 ///
 /// Jobs and labels are named as the Helm chart of Prometheus names them, which dashboards rely on.
-struct AnnotatedObject {
+struct ScrapeAnnotatedObject {
   let object: ClusterObject
   let role: DiscoveryRole
   /// Whether the object's series may name another namespace and job, as those of an exporter do.
@@ -31,12 +31,12 @@ struct AnnotatedObject {
 
   private var job: String { role == .pod ? "kubernetes-pods" : "kubernetes-service-endpoints" }
 
-  func targets(among candidates: ScrapeCandidates, interval: Duration) throws(DiscoveryError)
+  func targets(among candidates: ScrapeCandidateFinder, interval: Duration) throws(DiscoveryError)
     -> [ScrapeTarget]
   {
-    let template = try template(interval: interval)
+    let template = try targetTemplate(interval: interval)
     var targets: [ScrapeTarget] = []
-    for candidate in try selected(from: candidates.of(object, as: role)) {
+    for candidate in try selectCandidates(from: candidates.candidatesOf(object, as: role)) {
       var labels = Labels(object.labels.sorted(by: <).map { ($0.asLabelName, $1) })
       labels["job"] = job
       labels["namespace"] = object.namespace
@@ -48,7 +48,7 @@ struct AnnotatedObject {
     return targets
   }
 
-  private func template(interval defaultInterval: Duration) throws(DiscoveryError) -> TargetTemplate
+  private func targetTemplate(interval defaultInterval: Duration) throws(DiscoveryError) -> TargetTemplate
   {
     let interval = try Duration.parse(
       self["interval"], of: Self.prefix + "interval", in: ScrapeSettings.intervals)
@@ -67,7 +67,7 @@ struct AnnotatedObject {
 
   /// Selects the candidates with the annotated port, which is a number or a name. Without the
   /// annotation, every declared port is scraped.
-  private func selected(from all: [ScrapeCandidate]) throws(DiscoveryError) -> [ScrapeCandidate] {
+  private func selectCandidates(from all: [ScrapeCandidate]) throws(DiscoveryError) -> [ScrapeCandidate] {
     let requestedPort = self["port"]
     if UInt16(requestedPort) != nil {
       var seen: Set<String> = []
@@ -81,7 +81,7 @@ struct AnnotatedObject {
     }
     guard all.isEmpty || !named.isEmpty else {
       throw DiscoveryError(
-        "the annotation \(Self.prefix)port is \(GoText.quoted(requestedPort)), "
+        "the annotation \(Self.prefix)port is \(GoStringFormatting.quoted(requestedPort)), "
           + "which is not a port number or the name of a declared port")
     }
     return named

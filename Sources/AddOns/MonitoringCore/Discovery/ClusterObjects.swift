@@ -74,12 +74,12 @@ extension MetaV1.ObjectMeta {
 
 extension JSONValue {
   /// Returns the string or integer at this path as a string, or else an empty string.
-  func text(_ path: String...) -> String {
+  func stringAtPath(_ path: String...) -> String {
     let value = value(at: path)
     return value.string ?? value.int64.map { String($0) } ?? ""
   }
 
-  func list(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
+  func arrayAtPath(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
 
   private func value(at path: [String]) -> JSONValue { path.reduce(self) { $0[$1] ?? .null } }
 }

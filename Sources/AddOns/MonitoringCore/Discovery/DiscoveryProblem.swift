@@ -4,11 +4,11 @@ import Objects
 
 /// A problem with an object's scrape configuration.
 public struct DiscoveryProblem: Hashable, Sendable {
-  let subject: Subject
+  let subject: InvolvedObject
   public let message: String
   var reason = "InvalidConfiguration"
 
-  struct Subject: Hashable, Sendable {
+  struct InvolvedObject: Hashable, Sendable {
     let kind: String
     let namespace: String
     let name: String
@@ -28,7 +28,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
   /// objects.
   public static func tooManySeries(in namespace: String) -> DiscoveryProblem {
     DiscoveryProblem(
-      subject: Subject(namespace: namespace),
+      subject: InvolvedObject(namespace: namespace),
       message: "this namespace has reached its share of the monitor's max-series limit; new "
         + "series about its objects are dropped", reason: "TooManySeries")
   }
@@ -40,7 +40,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
   public var eventsPath: String { "/api/v1/namespaces/\(subject.namespace)/events" }
 
   /// Returns the Event that `kubectl describe` shows with the object.
-  public func event(at now: WallTime) -> JSONValue {
+  public func kubernetesEvent(at now: WallTime) -> JSONValue {
     let involved: JSONValue = [
       "apiVersion": subject.kind.hasSuffix("Monitor") ? "monitoring.coreos.com/v1" : "v1",
       "kind": .string(subject.kind), "namespace": .string(subject.namespace),

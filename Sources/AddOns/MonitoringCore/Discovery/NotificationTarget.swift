@@ -17,7 +17,7 @@ public struct NotificationTarget: Sendable {
   public let proxyURL: String?
 
   /// Returns nil for a direct connection, as for an email or a Service.
-  public func proxy(from environment: HTTPProxies) throws(HTTPProxy.Invalid) -> HTTPProxy? {
+  public func proxy(from environment: HTTPProxySettings) throws(HTTPProxy.InvalidURLError) -> HTTPProxy? {
     if let proxyURL { return try HTTPProxy(proxyURL, variable: "httpConfig.proxyURL") }
     return mail == nil && address.host == url.host ? try environment.proxy(for: url) : nil
   }
@@ -40,7 +40,7 @@ public struct NotificationTarget: Sendable {
       authorization: nil, tls: settings, mail: nil, proxyURL: proxyURL)
   }
 
-  public enum Search: Sendable {
+  public enum TargetSearchResult: Sendable {
     case found(NotificationTarget)
     /// Search again once the collection at this path has been listed.
     case needs(path: String)
@@ -57,22 +57,22 @@ public struct NotificationTarget: Sendable {
   }
 
   public static func search(
-    _ integration: Integration, among objects: ClusterObjects
+    _ integration: ReceiverIntegration, among objects: ClusterObjects
   )
-    -> Search
+    -> TargetSearchResult
   {
     let (entry, namespace) = (integration.configuration, integration.origin.namespace)
     let email: EmailMessage? = if case .email(let email) = integration.format { email } else { nil }
-    let credentials = Credentials(
+    let credentials = EndpointCredentials(
       of: email == nil ? entry["httpConfig"] ?? .null : entry,
       urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace,
       in: objects)
-    if let path = objects.firstUnlisted(credentials.paths.sorted()) { return .needs(path: path) }
+    if let path = objects.firstUnlistedPath(credentials.paths.sorted()) { return .needs(path: path) }
     do throws(DiscoveryError) {
       var settings = ScrapeSettings(interval: .zero)
-      try credentials.apply(&settings)
+      try credentials.applyToSettings(&settings)
       // A URL may contain a token, so the message does not repeat it.
-      let text = try credentials.url() ?? entry.text("url")
+      let text = try credentials.url() ?? entry.stringAtPath("url")
       guard let url = email?.server ?? URL(scraping: text),
         let port = url.effectivePort
       else {
@@ -81,10 +81,10 @@ public struct NotificationTarget: Sendable {
             + "and put any user name and password in httpConfig.basicAuth")
       }
       let service = ServiceName(url.host, seenFrom: namespace)
-      if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }
+      if let path = objects.firstUnlistedPath(service?.paths ?? []) { return .needs(path: path) }
       let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)
       let mail = try email.map { email throws(DiscoveryError) in
-        try session(email, entry, credentials)
+        try makeSMTPSession(email, entry, credentials)
       }
       return .found(
         NotificationTarget(
@@ -95,10 +95,10 @@ public struct NotificationTarget: Sendable {
     }
   }
 
-  private static func session(_ email: EmailMessage, _ entry: JSONValue, _ credentials: Credentials)
+  private static func makeSMTPSession(_ email: EmailMessage, _ entry: JSONValue, _ credentials: EndpointCredentials)
     throws(DiscoveryError) -> SMTPSession
   {
-    let (username, password) = (entry.text("authUsername"), try credentials.password())
+    let (username, password) = (entry.stringAtPath("authUsername"), try credentials.password())
     let encryption: SMTPSession.Encryption =
       email.server.port == 465 ? .implicit : entry["requireTLS"] == false ? .none : .startTLS
     guard !username.isEmpty else { return SMTPSession(email, encryption: encryption, login: nil) }
@@ -109,7 +109,7 @@ public struct NotificationTarget: Sendable {
       throw DiscoveryError("refusing to send the password without TLS; remove requireTLS: false")
     }
     return SMTPSession(
-      email, encryption: encryption, login: (entry.text("authIdentity"), username, password))
+      email, encryption: encryption, login: (entry.stringAtPath("authIdentity"), username, password))
   }
 }
 
@@ -155,7 +155,7 @@ private struct ServiceName {
 }
 
 extension ClusterObjects {
-  fileprivate func firstUnlisted(_ paths: [String]) -> String? {
+  fileprivate func firstUnlistedPath(_ paths: [String]) -> String? {
     paths.first { objects(at: $0) == nil }
   }
 }

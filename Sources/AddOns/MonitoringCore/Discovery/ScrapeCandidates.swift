@@ -72,7 +72,7 @@ struct ScrapeCandidate {
 }
 
 /// Finds the candidates of a cluster's pods and Services.
-struct ScrapeCandidates {
+struct ScrapeCandidateFinder {
   private let pods: [ClusterObject]
   private let services: [ClusterObject]
   private let podsByKey: [String: ClusterObject]
@@ -90,12 +90,12 @@ struct ScrapeCandidates {
 
   /// Returns an object's candidates. Terminated pods are excluded, because their address may have
   /// been reused.
-  func of(_ object: ClusterObject, as role: DiscoveryRole) -> [ScrapeCandidate] {
-    let all = role == .pod ? of(pod: object) : of(service: object)
+  func candidatesOf(_ object: ClusterObject, as role: DiscoveryRole) -> [ScrapeCandidate] {
+    let all = role == .pod ? candidatesOf(pod: object) : candidatesOf(service: object)
     return all.filter { !$0.address.isEmpty && !$0.hasTerminated }
   }
 
-  private func of(pod: ClusterObject) -> [ScrapeCandidate] {
+  private func candidatesOf(pod: ClusterObject) -> [ScrapeCandidate] {
     let bare = ScrapeCandidate(address: pod.asPod.status.podIP, pod: pod)
     let declared = Self.ports(of: pod).map { container, port in
       var candidate = bare
@@ -106,7 +106,7 @@ struct ScrapeCandidates {
     return declared.isEmpty ? [bare] : declared
   }
 
-  private func of(service: ClusterObject) -> [ScrapeCandidate] {
+  private func candidatesOf(service: ClusterObject) -> [ScrapeCandidate] {
     // A pod behind a dual-stack Service is scraped only once.
     let family = CoreV1.Service(value: service.json).spec.ipFamilies.first ?? "IPv4"
     var found: [ScrapeCandidate] = []

@@ -18,7 +18,7 @@ public struct TargetDiscovery: Sendable {
   /// `interval` is the default scrape interval.
   public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
   {
-    let (nodes, candidates) = (objects[.nodes], ScrapeCandidates(objects))
+    let (nodes, candidates) = (objects[.nodes], ScrapeCandidateFinder(objects))
     let addresses = nodes.flatMap { CoreV1.Node(value: $0.json).status.addresses }
     nodeAddresses = Set(addresses.compactMap { IPAddress($0.address) })
     for node in nodes {
@@ -26,34 +26,34 @@ public struct TargetDiscovery: Sendable {
         $0.target(on: node, every: interval)
       }
     }
-    let trusted = AnnotatedObject.trustedNamespaces(in: objects)
+    let trusted = ScrapeAnnotatedObject.trustedNamespaces(in: objects)
     for role in [DiscoveryRole.pod, .service] {
-      for object in candidates.objects(role) where AnnotatedObject.hasScrapeAnnotation(object) {
-        let annotated = AnnotatedObject(
+      for object in candidates.objects(role) where ScrapeAnnotatedObject.hasScrapeAnnotation(object) {
+        let annotated = ScrapeAnnotatedObject(
           object: object, role: role, isTrusted: trusted.contains(object.namespace))
-        add(for: .init(object, kind: role.kind)) { () throws(DiscoveryError) in
+        addTargets(for: .init(object, kind: role.kind)) { () throws(DiscoveryError) in
           try annotated.targets(among: candidates, interval: interval)
         }
       }
       for monitor in objects[role.monitors] {
-        let endpoints = MonitorEndpoint.all(of: monitor, role: role, interval: interval)
-        for endpoint in endpoints { add(endpoint, among: candidates, in: objects) }
+        let endpoints = MonitorEndpoint.endpoints(of: monitor, role: role, interval: interval)
+        for endpoint in endpoints { addTargets(endpoint, among: candidates, in: objects) }
       }
     }
   }
 
-  private mutating func add(
-    _ endpoint: MonitorEndpoint, among candidates: ScrapeCandidates, in objects: ClusterObjects
+  private mutating func addTargets(
+    _ endpoint: MonitorEndpoint, among candidates: ScrapeCandidateFinder, in objects: ClusterObjects
   ) {
-    let subject = DiscoveryProblem.Subject(endpoint.monitor, kind: endpoint.role.kind + "Monitor")
+    let subject = DiscoveryProblem.InvolvedObject(endpoint.monitor, kind: endpoint.role.kind + "Monitor")
     problems += endpoint.unsupportedFields.map {
       DiscoveryProblem(subject: subject, message: "\($0) is not supported and is ignored")
     }
-    let credentials = Credentials(
+    let credentials = EndpointCredentials(
       of: endpoint.json, namespace: endpoint.monitor.namespace, in: objects)
     watchedPaths.formUnion(credentials.paths)
     guard credentials.paths.allSatisfy({ objects.objects(at: $0) != nil }) else { return }
-    add(for: subject) { () throws(DiscoveryError) in
+    addTargets(for: subject) { () throws(DiscoveryError) in
       do throws(DiscoveryError) {
         return try endpoint.targets(among: candidates, credentials: credentials)
       } catch {
@@ -62,14 +62,14 @@ public struct TargetDiscovery: Sendable {
     }
   }
 
-  private mutating func add(
-    for subject: DiscoveryProblem.Subject, _ find: () throws(DiscoveryError) -> [ScrapeTarget]
+  private mutating func addTargets(
+    for subject: DiscoveryProblem.InvolvedObject, _ find: () throws(DiscoveryError) -> [ScrapeTarget]
   ) {
     do throws(DiscoveryError) {
       var found = try find()
       let used = counts[subject.namespace, default: 0] + found.count
       guard
-        SeriesShares.isWithinShare(used: used, free: Self.targetsMax - targets.count - found.count)
+        SeriesCapacityQuota.isWithinShare(used: used, free: Self.targetsMax - targets.count - found.count)
       else {
         throw DiscoveryError(
           "this object's targets would exceed its namespace's share of the cluster's limit of "

@@ -52,7 +52,7 @@ struct TargetTemplate {
     let path = labels["__metrics_path__"].drop { $0 == "/" }
     let text = "\(labels["__scheme__"])://\(labels["__address__"])/\(path)\(query.encoded)"
     guard let url = URL(scraping: text) else {
-      throw DiscoveryError("the scrape URL \(GoText.quoted(text)) is not a valid HTTP or HTTPS URL")
+      throw DiscoveryError("the scrape URL \(GoStringFormatting.quoted(text)) is not a valid HTTP or HTTPS URL")
     }
     return url
   }
@@ -90,7 +90,7 @@ extension Duration {
     guard let duration = Duration(goText: text), range.contains(duration) else {
       let least = range.lowerBound < .seconds(1) ? "1ms" : "1s"
       throw DiscoveryError(
-        "\(field) is \(GoText.quoted(text)): expected a duration from \(least) to 24h")
+        "\(field) is \(GoStringFormatting.quoted(text)): expected a duration from \(least) to 24h")
     }
     return duration
   }

@@ -9,10 +9,10 @@ extension ByteBuffer {
     switch result {
     case .scalar(let number):
       write(#""scalar","result":"#)
-      writeSingle(GoFloat.fixed(number), at: time)
+      writeScalarOrString(GoFloat.fixed(number), at: time)
     case .string(let text):
       write(#""string","result":"#)
-      writeSingle(text, at: time)
+      writeScalarOrString(text, at: time)
     case .vector(let vector):
       write(#""vector","result":"#)
       writeList(vector) { $0.write($1, isInstant: true) }
@@ -44,7 +44,7 @@ extension ByteBuffer {
   }
 
   /// Writes a scalar or a string. Unlike a sample's time, its time has no trailing zeros.
-  private mutating func writeSingle(_ value: String, at time: Int64) {
+  private mutating func writeScalarOrString(_ value: String, at time: Int64) {
     write("[\(GoFloat.fixed(Double(time) / 1000)),\(JSONValue.string(value).text())]")
   }
 

@@ -24,23 +24,23 @@ public enum QueryAPI {
     let request = QueryAPIRequest(parameters: parameters, now: now, source: source)
     do {
       return switch path {
-      case "/api/v1/query": (200, try request.instantQuery())
-      case "/api/v1/query_range": (200, try request.rangeQuery())
-      case "/api/v1/query_exemplars": success(try request.exemplars())
-      case "/api/v1/format_query": success(.string(try request.query().formatted))
-      case "/api/v1/series": success(try request.series())
-      case "/api/v1/labels": success(try request.labelNames())
-      case "/api/v1/status/buildinfo": success(buildInformation)
-      case "/graph": (200, try request.linkedQuery())
-      case "/federate": (200, try request.federation())
-      default: try labelName(in: path).map { success(try request.values(ofLabel: $0)) }
+      case "/api/v1/query": (200, try request.runInstantQuery())
+      case "/api/v1/query_range": (200, try request.runRangeQuery())
+      case "/api/v1/query_exemplars": successResponse(try request.exemplars())
+      case "/api/v1/format_query": successResponse(.string(try request.parseQuery().formatted))
+      case "/api/v1/series": successResponse(try request.matchingSeries())
+      case "/api/v1/labels": successResponse(try request.labelNames())
+      case "/api/v1/status/buildinfo": successResponse(buildInformation)
+      case "/graph": (200, try request.runAlertLinkQuery())
+      case "/federate": (200, try request.federationResponse())
+      default: try labelName(in: path).map { successResponse(try request.values(ofLabel: $0)) }
       }
     } catch let error as BadRequest {
       return badRequest(error.description)
     } catch let error as QueryEvaluationError {
-      return failure(422, type: "execution", error.description)
+      return errorResponse(422, type: "execution", error.description)
     } catch {
-      return failure(500, type: "internal", "\(error)")
+      return errorResponse(500, type: "internal", "\(error)")
     }
   }
 
@@ -49,18 +49,18 @@ public enum QueryAPI {
     path == "/federate" ? "text/plain; version=0.0.4; charset=utf-8" : "application/json"
   }
 
-  public static func success(_ data: JSONValue) -> Response {
+  public static func successResponse(_ data: JSONValue) -> Response {
     let envelope: JSONValue = ["status": "success", "data": data]
     return (200, Bytes(envelope.text()))
   }
 
   public static func badRequest(_ message: String) -> Response {
-    failure(400, type: "bad_data", message)
+    errorResponse(400, type: "bad_data", message)
   }
 
   /// Returns the response for a request that may be retried later.
-  public static func unavailable(_ message: String) -> Response {
-    failure(503, type: "unavailable", message)
+  public static func unavailableResponse(_ message: String) -> Response {
+    errorResponse(503, type: "unavailable", message)
   }
 
   /// Adds warnings to a response's envelope. A plain-text response is returned unchanged.
@@ -70,7 +70,7 @@ public enum QueryAPI {
     return (response.status, Bytes(joining: [Bytes(start), response.body.dropFirst(1)]))
   }
 
-  private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Response {
+  private static func errorResponse(_ status: Int, type: JSONValue, _ message: String) -> Response {
     let envelope: JSONValue = ["status": "error", "errorType": type, "error": .string(message)]
     return (status, Bytes(envelope.text()))
   }

@@ -4,7 +4,7 @@ import PromQL
 /// Serves `/federate`, which another Prometheus scrapes.
 extension QueryAPIRequest {
   /// Writes the latest sample of each selected series in the text format.
-  func federation() throws -> Bytes {
+  func federationResponse() throws -> Bytes {
     var latest: [Labels: Sample] = [:]
     let times = (now - QueryLimits.lookbackMilliseconds)...now
     try forEachSelector { matchers in
@@ -18,13 +18,13 @@ extension QueryAPIRequest {
       buffer.write("# TYPE \(name) untyped\n")
       for (labels, sample) in members.sorted(by: { $0.key < $1.key }) {
         buffer.write(
-          "\(name){\(Self.text(labels))} \(GoFloat.general(sample.value)) \(sample.time)\n")
+          "\(name){\(Self.expositionText(labels))} \(GoFloat.general(sample.value)) \(sample.time)\n")
       }
     }
     return buffer.take()
   }
 
-  private static func text(_ labels: Labels) -> String {
+  private static func expositionText(_ labels: Labels) -> String {
     let escapes: [Unicode.Scalar: String] = ["\\": #"\\"#, "\"": #"\""#, "\n": #"\n"#]
     var pairs = labels.withoutName.pairs.map { pair in
       let value = pair.value.unicodeScalars.map { escapes[$0] ?? String($0) }.joined()

@@ -3,28 +3,28 @@ import JSON
 import PromQL
 
 extension QueryAPIRequest {
-  func series() throws -> JSONValue {
+  func matchingSeries() throws -> JSONValue {
     guard !selectors.isEmpty else { throw BadRequest("no match[] parameter provided") }
-    return .array(try limited(try selected().sorted()).map(JSONValue.init(labels:)))
+    return .array(try truncatedToLimit(try selectedSeries().sorted()).map(JSONValue.init(labels:)))
   }
 
   func labelNames() throws -> JSONValue {
-    try list(Set(try selected().lazy.flatMap(\.pairs).map(\.name)))
+    try sortedLimitedArray(Set(try selectedSeries().lazy.flatMap(\.pairs).map(\.name)))
   }
 
   func values(ofLabel escaped: String) throws -> JSONValue {
-    let name = Self.unescaped(escaped) ?? escaped
-    return try list(Set(try selected().map { $0[name] }).subtracting([""]))
+    let name = Self.unescapedLabelName(escaped) ?? escaped
+    return try sortedLimitedArray(Set(try selectedSeries().map { $0[name] }).subtracting([""]))
   }
 
-  private func list(_ texts: Set<String>) throws(BadRequest) -> JSONValue {
-    .array(try limited(texts.sorted()).map(JSONValue.string))
+  private func sortedLimitedArray(_ texts: Set<String>) throws(BadRequest) -> JSONValue {
+    .array(try truncatedToLimit(texts.sorted()).map(JSONValue.string))
   }
 
   /// Returns the selected series. Without `match[]`, all series in the time range are selected.
-  private func selected() throws -> [Labels] {
-    let start = try time("start", default: QueryLimits.times.lowerBound)
-    let end = try time("end", default: QueryLimits.times.upperBound)
+  private func selectedSeries() throws -> [Labels] {
+    let start = try timeParameter("start", default: QueryLimits.times.lowerBound)
+    let end = try timeParameter("end", default: QueryLimits.times.upperBound)
     guard start <= end else { return [] }
     guard !selectors.isEmpty else { return try source.labels(matching: [], in: start...end) }
     var found: Set<Labels> = []
@@ -33,7 +33,7 @@ extension QueryAPIRequest {
   }
 
   /// Clients of Prometheus 3 write the name `a.b_c` in a path as `U__a_2e_b__c`.
-  private static func unescaped(_ name: String) -> String? {
+  private static func unescapedLabelName(_ name: String) -> String? {
     guard name.hasPrefix("U__") else { return nil }
     let parts = name.dropFirst(3).split(byte: "_", omittingEmptySubsequences: false)
     var result = ""

@@ -7,23 +7,23 @@ extension QueryAPIRequest {
   /// The maximum number of samples in a response, which is about 150 MB of JSON.
   private static let responseSamplesMax = 5_000_000
 
-  func instantQuery() throws -> Bytes {
-    let time = try time("time", default: now)
-    return try Self.body(of: try query().evaluate(at: time, over: source), at: time)
+  func runInstantQuery() throws -> Bytes {
+    let time = try timeParameter("time", default: now)
+    return try Self.body(of: try parseQuery().evaluate(at: time, over: source), at: time)
   }
 
   /// Serves the link in an alert. Prometheus shows a graph there; this returns the values as JSON.
-  func linkedQuery() throws -> Bytes {
+  func runAlertLinkQuery() throws -> Bytes {
     try QueryAPIRequest(parameters: [("query", self["g0.expr"])], now: now, source: source)
-      .instantQuery()
+      .runInstantQuery()
   }
 
-  func rangeQuery() throws -> Bytes {
-    let (start, end) = (try time("start"), try time("end"))
+  func runRangeQuery() throws -> Bytes {
+    let (start, end) = (try timeParameter("start"), try timeParameter("end"))
     guard start <= end else {
       throw BadRequest("end", "end timestamp must not be before start time")
     }
-    let step = try duration("step")
+    let step = try durationParameter("step")
     guard step > 0 else {
       throw BadRequest(
         "step",
@@ -34,7 +34,7 @@ extension QueryAPIRequest {
         "exceeded maximum resolution of 11,000 points per timeseries. "
           + "Try decreasing the query resolution (?step=XX)")
     }
-    let query = try query()
+    let query = try parseQuery()
     guard query.type == .scalar || query.type == .vector else {
       throw BadRequest(
         "invalid expression type \"\(query.type.rawValue)\" for range query, "
@@ -47,7 +47,7 @@ extension QueryAPIRequest {
   /// Returns an empty list: exemplars are not stored, as in Prometheus without that feature flag,
   /// but Grafana requests them.
   func exemplars() throws(BadRequest) -> JSONValue {
-    _ = try query()
+    _ = try parseQuery()
     return []
   }
 

@@ -19,25 +19,25 @@ struct QueryAPIRequest {
   subscript(name: String) -> String { parameters.first { $0.0 == name }?.1 ?? "" }
 
   /// Reads seconds since 1970, or RFC 3339, as milliseconds.
-  func time(_ name: String, default fallback: Int64? = nil) throws(BadRequest) -> Int64 {
+  func timeParameter(_ name: String, default fallback: Int64? = nil) throws(BadRequest) -> Int64 {
     let text = self[name]
     if text.isEmpty, let fallback { return fallback }
-    if let time = Double(text).flatMap(Milliseconds.ofSeconds) { return time }
+    if let time = Double(text).flatMap(MillisecondConversion.fromSeconds) { return time }
     if let time = WallTime(rfc3339: text)?.milliseconds ?? Self.extremeTimes[text] { return time }
     let prefix = fallback == nil ? "" : "Invalid time value for '\(name)': "
-    throw BadRequest(name, prefix + "cannot parse \(GoText.quoted(text)) to a valid timestamp")
+    throw BadRequest(name, prefix + "cannot parse \(GoStringFormatting.quoted(text)) to a valid timestamp")
   }
 
   /// Reads seconds, or a text such as `1m`, as milliseconds.
-  func duration(_ name: String) throws(BadRequest) -> Int64 {
+  func durationParameter(_ name: String) throws(BadRequest) -> Int64 {
     let text = self[name]
     guard
-      let duration = Double(text).flatMap(Milliseconds.ofSeconds) ?? Milliseconds.ofDuration(text)
-    else { throw BadRequest(name, "cannot parse \(GoText.quoted(text)) to a valid duration") }
+      let duration = Double(text).flatMap(MillisecondConversion.fromSeconds) ?? MillisecondConversion.parseDuration(text)
+    else { throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration") }
     return duration
   }
 
-  func query() throws(BadRequest) -> Query {
+  func parseQuery() throws(BadRequest) -> Query {
     do {
       return try Query(self["query"])
     } catch {
@@ -67,7 +67,7 @@ struct QueryAPIRequest {
   var selectors: [String] { parameters.filter { $0.0 == "match[]" }.map(\.1) }
 
   /// Truncates a list to the parameter `limit`, where 0 means no limit.
-  func limited<Element>(_ list: [Element]) throws(BadRequest) -> ArraySlice<Element> {
+  func truncatedToLimit<Element>(_ list: [Element]) throws(BadRequest) -> ArraySlice<Element> {
     guard let limit = self["limit"].isEmpty ? 0 : Int(self["limit"]), limit >= 0 else {
       throw BadRequest("limit", "limit must be a non-negative number")
     }
@@ -84,6 +84,6 @@ struct BadRequest: Error, CustomStringConvertible {
   }
 
   init(_ parameter: String, _ reason: String) {
-    description = "invalid parameter \(GoText.quoted(parameter)): \(reason)"
+    description = "invalid parameter \(GoStringFormatting.quoted(parameter)): \(reason)"
   }
 }

@@ -16,8 +16,8 @@ public struct StatusEndpoints: Sendable {
     start: WallTime, interval: Duration, retention: Duration, bytesMax: Int, externalURL: String
   ) {
     self.start = start
-    self.interval = .string(Milliseconds.text(ofDuration: interval.milliseconds))
-    self.retention = .string(Milliseconds.text(ofDuration: retention.milliseconds))
+    self.interval = .string(MillisecondConversion.text(ofDuration: interval.milliseconds))
+    self.retention = .string(MillisecondConversion.text(ofDuration: retention.milliseconds))
     self.bytesMax = bytesMax
     self.externalURL = externalURL
   }
@@ -31,7 +31,7 @@ public struct StatusEndpoints: Sendable {
 
   /// The settings, under the names of the Prometheus flags that clients look for.
   public var flags: JSONValue {
-    let lookback = Milliseconds.text(ofDuration: QueryLimits.lookbackMilliseconds)
+    let lookback = MillisecondConversion.text(ofDuration: QueryLimits.lookbackMilliseconds)
     return [
       "query.lookback-delta": .string(lookback),
       "query.max-samples": .string("\(QueryLimits().samplesMax)"),
@@ -45,34 +45,34 @@ public struct StatusEndpoints: Sendable {
   }
 
   /// Ranks metrics and labels by their number of series, which shows what uses the memory.
-  public static func storage(_ head: HeadContents) -> JSONValue {
+  public static func tsdbStatus(_ head: HeadContents) -> JSONValue {
     var seriesByPair: [Labels.Pair: Int] = [:]
     for pair in head.series.lazy.flatMap(\.pairs) { seriesByPair[pair, default: 0] += 1 }
     let metrics = seriesByPair.filter { $0.key.name == Labels.metricName }
     let pairs = seriesByPair.keys
     let totals: JSONValue = [
-      "numSeries": number(head.series.count), "numLabelPairs": number(pairs.count),
-      "chunkCount": number(head.chunkCount), "minTime": number(head.times?.lowerBound ?? 0),
-      "maxTime": number(head.times?.upperBound ?? 0),
+      "numSeries": jsonNumber(head.series.count), "numLabelPairs": jsonNumber(pairs.count),
+      "chunkCount": jsonNumber(head.chunkCount), "minTime": jsonNumber(head.times?.lowerBound ?? 0),
+      "maxTime": jsonNumber(head.times?.upperBound ?? 0),
     ]
     var page = JSONObject()
     page["headStats"] = totals
-    page["seriesCountByMetricName"] = ranking(metrics.map { ($0.value, $1) })
-    page["labelValueCountByLabelName"] = ranking(pairs.map { ($0.name, 1) })
-    page["memoryInBytesByLabelName"] = ranking(pairs.map { ($0.name, $0.value.utf8.count) })
-    page["seriesCountByLabelValuePair"] = ranking(
+    page["seriesCountByMetricName"] = largestTotals(metrics.map { ($0.value, $1) })
+    page["labelValueCountByLabelName"] = largestTotals(pairs.map { ($0.name, 1) })
+    page["memoryInBytesByLabelName"] = largestTotals(pairs.map { ($0.name, $0.value.utf8.count) })
+    page["seriesCountByLabelValuePair"] = largestTotals(
       seriesByPair.map { ("\($0.name)=\($0.value)", $1) })
     return .object(page)
   }
 
   /// Adds up the amounts of each name, and lists the largest sums.
-  private static func ranking(_ amounts: [(String, Int)]) -> JSONValue {
+  private static func largestTotals(_ amounts: [(String, Int)]) -> JSONValue {
     let sums = Dictionary(amounts, uniquingKeysWith: +)
     let largest = sums.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(rankingLength)
-    return .array(largest.map { ["name": .string($0.key), "value": number($0.value)] })
+    return .array(largest.map { ["name": .string($0.key), "value": jsonNumber($0.value)] })
   }
 
-  private static func number(_ value: some BinaryInteger) -> JSONValue {
+  private static func jsonNumber(_ value: some BinaryInteger) -> JSONValue {
     .number(JSONNumber(Int64(value)))
   }
 }

@@ -26,7 +26,7 @@ public struct Relabeling: Equatable, Sendable {
 
   /// An error for labels that have grown too large. Each step can double them, so a few steps could
   /// exhaust the memory.
-  public struct Overflow: Error, CustomStringConvertible {
+  public struct LabelsTooLargeError: Error, CustomStringConvertible {
     /// The annotations of a pod and its Service are labels here, and may have 256 KiB each.
     private static let bytesMax = 1 << 20
     private static let labelsMax = 1000
@@ -35,12 +35,12 @@ public struct Relabeling: Equatable, Sendable {
       "relabeling exceeds the limit of \(Self.labelsMax) labels or 1 MiB"
     }
 
-    fileprivate static func check(bytes: Int) throws(Overflow) {
-      guard bytes <= bytesMax else { throw Overflow() }
+    fileprivate static func check(bytes: Int) throws(LabelsTooLargeError) {
+      guard bytes <= bytesMax else { throw LabelsTooLargeError() }
     }
 
-    fileprivate static func check(_ labels: Labels) throws(Overflow) {
-      guard labels.pairs.count <= labelsMax else { throw Overflow() }
+    fileprivate static func check(_ labels: Labels) throws(LabelsTooLargeError) {
+      guard labels.pairs.count <= labelsMax else { throw LabelsTooLargeError() }
       try check(bytes: labels.byteCount)
     }
   }
@@ -52,8 +52,8 @@ public struct Relabeling: Equatable, Sendable {
     func matches(_ value: String) -> Bool { pattern.expand("", in: value) != nil }
 
     /// Fills the template with the groups of the match. Returns nil if the value does not match.
-    func expand(_ template: String, in value: String) throws(Overflow) -> String? {
-      try Overflow.check(bytes: template.count { $0 == "$" } * value.utf8.count)
+    func expand(_ template: String, in value: String) throws(LabelsTooLargeError) -> String? {
+      try LabelsTooLargeError.check(bytes: template.count { $0 == "$" } * value.utf8.count)
       return pattern.expand(template, in: value)
     }
 
@@ -67,9 +67,9 @@ public struct Relabeling: Equatable, Sendable {
   }
 
   /// Returns false if the target or the series is to be dropped.
-  fileprivate func apply(to labels: inout Labels) throws(Overflow) -> Bool {
+  fileprivate func apply(to labels: inout Labels) throws(LabelsTooLargeError) -> Bool {
     let parts = sourceLabels.map { labels[$0] }
-    try Overflow.check(bytes: parts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count })
+    try LabelsTooLargeError.check(bytes: parts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count })
     let source = parts.joined(separator: separator)
     switch action {
     case .keep: return regex.matches(source)
@@ -87,21 +87,21 @@ public struct Relabeling: Equatable, Sendable {
       for pair in labels.pairs {
         let name = try regex.expand(replacement, in: pair.name)
         if let name, name.isLabelName { labels[name] = pair.value }
-        try Overflow.check(labels)
+        try LabelsTooLargeError.check(labels)
       }
     case .labelDrop, .labelKeep:
       for pair in labels.pairs where regex.matches(pair.name) == (action == .labelDrop) {
         labels[pair.name] = ""
       }
     }
-    try Overflow.check(labels)
+    try LabelsTooLargeError.check(labels)
     return true
   }
 }
 
 extension Labels {
   /// Returns the labels after all steps, or nil if one of them drops the target or the series.
-  public func relabeled(by steps: [Relabeling]) throws(Relabeling.Overflow) -> Labels? {
+  public func relabeled(by steps: [Relabeling]) throws(Relabeling.LabelsTooLargeError) -> Labels? {
     var labels = self
     for step in steps {
       guard try step.apply(to: &labels) else { return nil }

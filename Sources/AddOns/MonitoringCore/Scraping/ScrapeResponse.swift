@@ -36,7 +36,7 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
   /// The request failed, for the reason that its client gave.
   case requestFailed(reason: String)
   case status(StatusCode, location: String?)
-  case syntax(SyntaxProblem, line: Int)
+  case syntax(ExpositionSyntaxError, line: Int)
   case tooManySamples(limit: Int)
   /// The series limit was reached. The samples of the series that fit are still stored.
   case tooManySeries(limit: Int)

@@ -22,10 +22,10 @@ public struct ScrapeSchedule: Sendable {
 
   /// Returns the time of the first scrape. It is within a second, so that a new target appears
   /// promptly.
-  public func first(after now: Int64) -> Int64 { alignedTime(after: now, every: 1000) }
+  public func firstScrapeTime(after now: Int64) -> Int64 { alignedTime(after: now, every: 1000) }
 
   /// Returns the time of the scrape after the one at `last`. Missed scrapes are skipped.
-  public func next(after last: Int64, now: Int64) -> Int64 {
+  public func nextScrapeTime(after last: Int64, now: Int64) -> Int64 {
     alignedTime(after: min(max(last, now - tolerance), now + tolerance), every: interval)
   }
 

@@ -11,7 +11,7 @@ public struct ScrapeTarget: Equatable, Sendable {
   public let labels: Labels
   public let settings: ScrapeSettings
   /// The object that defined the target, or nil for the cluster's own targets.
-  var origin: DiscoveryProblem.Subject?
+  var origin: DiscoveryProblem.InvolvedObject?
 
   public enum Source: Hashable, Sendable, CustomStringConvertible {
     case url(URL)
@@ -56,9 +56,9 @@ public struct ScrapeTarget: Equatable, Sendable {
 
   /// Returns the namespace for which a series counts. A team could otherwise use up the cluster's
   /// share by creating many objects, for which the cluster's own targets have series.
-  func owner(of series: Labels) -> String {
+  func owningNamespace(of series: Labels) -> String {
     origin?.namespace
-      ?? (series["namespace"] == "kube-system" ? SeriesShares.cluster : series["namespace"])
+      ?? (series["namespace"] == "kube-system" ? SeriesCapacityQuota.cluster : series["namespace"])
   }
 
   /// Returns the problem to report on the target's object if its series do not fit.
@@ -68,7 +68,7 @@ public struct ScrapeTarget: Equatable, Sendable {
   }
 
   /// Returns the labels under which an exposed series is stored, or nil if it is dropped.
-  func storedLabels(for exposed: Labels) throws(SyntaxProblem) -> Labels? {
+  func storedLabels(for exposed: Labels) throws(ExpositionSyntaxError) -> Labels? {
     var merged = exposed
     for pair in labels.pairs {
       let own = exposed[pair.name]
@@ -84,7 +84,7 @@ public struct ScrapeTarget: Equatable, Sendable {
     let stored: Labels?
     do { stored = try merged.relabeled(by: settings.metricRelabelings) } catch { throw .tooLong }
     guard let stored, !stored[Labels.metricName].isEmpty else { return nil }
-    guard stored.byteCount <= SeriesText.bytesMax else { throw .tooLong }
+    guard stored.byteCount <= SeriesLabelParser.bytesMax else { throw .tooLong }
     return stored
   }
 }
@@ -120,13 +120,13 @@ public struct ScrapeSettings: Equatable, Sendable {
 
 /// The TLS settings of an HTTPS scrape.
 public struct ScrapeTLS: Hashable, Sendable {
-  public var trust = Trust.system
-  public var identity: Identity?
+  public var trust = TrustedCAs.system
+  public var identity: ClientTLSIdentity?
   /// The name that the target's certificate must have, instead of the URL's host.
   public var serverName: String?
 
   /// The CAs that may have signed the target's certificate.
-  public enum Trust: Hashable, Sendable {
+  public enum TrustedCAs: Hashable, Sendable {
     case system
     case file(String)
     case pem(Bytes)
@@ -135,7 +135,7 @@ public struct ScrapeTLS: Hashable, Sendable {
   }
 
   /// The monitor's own certificate and key.
-  public enum Identity: Hashable, Sendable {
+  public enum ClientTLSIdentity: Hashable, Sendable {
     case files(certificate: String, key: String)
     case pem(Bytes)
   }

@@ -74,13 +74,13 @@ public struct Scraper: Sendable {
   ) -> Report {
     var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
     do {
-      let samples = try read(try outcome.get(), counting: &report)
+      let samples = try parseSamples(try outcome.get(), counting: &report)
       append(samples, counting: &report, to: &writer)
     } catch {
       report.failure = error
-      cache.beginPage()
+      cache.beginScrape()
     }
-    cache.endPage(at: time, into: &writer)
+    cache.endScrape(at: time, into: &writer)
     for (index, value) in report.values.enumerated() {
       writer.append(Sample(time: time, value: value), to: &reportSeries[index])
     }
@@ -92,19 +92,19 @@ public struct Scraper: Sendable {
   public mutating func markAllStale(at now: Int64, into writer: inout SeriesWriter) {
     guard let lastScrape else { return }
     let marker = Sample(time: max(now, lastScrape.time + 1), value: Sample.staleMarker)
-    cache.beginPage()
-    cache.endPage(at: marker.time, into: &writer)
+    cache.beginScrape()
+    cache.endScrape(at: marker.time, into: &writer)
     for index in reportSeries.indices { writer.append(marker, to: &reportSeries[index]) }
   }
 
-  private mutating func read(_ page: ScrapeResponse, counting report: inout Report)
+  private mutating func parseSamples(_ page: ScrapeResponse, counting report: inout Report)
     throws(ScrapeFailure) -> [ParsedSample]
   {
     let text = page.body.array
     var reader = ExpositionReader(text, isOpenMetrics: page.isOpenMetrics)
     var (samples, comments) = ([ParsedSample](), [Range<Int>]())
     samples.reserveCapacity(cache.count)
-    cache.beginPage()
+    cache.beginScrape()
     do {
       while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
         switch line {
@@ -124,7 +124,7 @@ public struct Scraper: Sendable {
     }
     report.postRelabelingCount = samples.count
     try checkLimits(of: report)
-    if report.addedCount > 0 { metadata = MetricMetadata.all(in: comments.map { text[$0] }) }
+    if report.addedCount > 0 { metadata = MetricMetadata.parseAll(in: comments.map { text[$0] }) }
     return samples
   }
 
@@ -148,8 +148,8 @@ public struct Scraper: Sendable {
       case .stored, nil: break
       case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries
-      where target.origin == nil && cache.owner(at: parsed.cacheIndex) != SeriesShares.cluster:
-        report.fullNamespaces.insert(cache.owner(at: parsed.cacheIndex))
+      where target.origin == nil && cache.owningNamespace(at: parsed.cacheIndex) != SeriesCapacityQuota.cluster:
+        report.fullNamespaces.insert(cache.owningNamespace(at: parsed.cacheIndex))
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }

@@ -24,20 +24,20 @@ struct SeriesCache {
   var count: Int { entries.count }
 
   /// Starts a scrape. All entries count as missing until `entryIndex(of:in:)` finds them again.
-  mutating func beginPage() {
+  mutating func beginScrape() {
     pageNumber += 1
     lastIndex = nil
   }
 
   /// Returns the index of a series' entry, or nil if the series is dropped. The index is valid
   /// until `endPage`.
-  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
+  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(ExpositionSyntaxError)
     -> Int?
   {
     var entryIndex = lastIndex.map { entries[$0].successor } ?? 0
     if entryIndex >= entries.count || entries[entryIndex].text != text {
       entryIndex =
-        if let known = indexByText[text] { known } else { try add(text.array, of: target) }
+        if let known = indexByText[text] { known } else { try addEntry(text.array, of: target) }
       if let lastIndex { entries[lastIndex].successor = entryIndex }
     }
     lastIndex = entryIndex
@@ -46,17 +46,17 @@ struct SeriesCache {
   }
 
   /// Adds an entry. The text is a copy, because a slice would keep the entire response in memory.
-  private mutating func add(_ text: [UInt8], of target: ScrapeTarget) throws(SyntaxProblem) -> Int {
-    let exposed = try SeriesText.labels(in: text[...])
+  private mutating func addEntry(_ text: [UInt8], of target: ScrapeTarget) throws(ExpositionSyntaxError) -> Int {
+    let exposed = try SeriesLabelParser.labels(in: text[...])
     let series = try target.storedLabels(for: exposed).map {
-      SeriesHandle($0, namespace: target.owner(of: $0))
+      SeriesHandle($0, namespace: target.owningNamespace(of: $0))
     }
     indexByText[Bytes(text)] = count
     entries.append(Entry(text: Bytes(text), series: series, successor: count + 1))
     return count - 1
   }
 
-  func owner(at index: Int) -> String { entries[index].series?.namespace ?? SeriesShares.cluster }
+  func owningNamespace(at index: Int) -> String { entries[index].series?.namespace ?? SeriesCapacityQuota.cluster }
 
   /// Appends a sample. As in Prometheus, a series whose samples have their own timestamps gets no
   /// stale marker.
@@ -70,7 +70,7 @@ struct SeriesCache {
 
   /// Marks the missing series as stale. They are removed from the cache once they exceed a quarter
   /// of it.
-  mutating func endPage(at time: Int64, into writer: inout SeriesWriter) {
+  mutating func endScrape(at time: Int64, into writer: inout SeriesWriter) {
     var missingCount = 0
     for index in entries.indices where entries[index].lastPage != pageNumber {
       missingCount += 1

@@ -22,7 +22,7 @@ public struct TargetEndpoints {
     let shown = scrapers.filter {
       parameters["state"] != "dropped" && [nil, $0.target.pool].contains(parameters["scrapePool"])
     }
-    return ["activeTargets": .array(shown.map(Self.entry)), "droppedTargets": []]
+    return ["activeTargets": .array(shown.map(Self.targetJSON)), "droppedTargets": []]
   }
 
   /// The data of `/api/v1/metadata`.
@@ -69,7 +69,7 @@ public struct TargetEndpoints {
     return fields
   }
 
-  private static func entry(_ scraper: Scraper) -> JSONValue {
+  private static func targetJSON(_ scraper: Scraper) -> JSONValue {
     let (target, last) = (scraper.target, scraper.lastScrape)
     let labels = JSONValue(labels: target.labels)
     let url = JSONValue.string(target.source.description)
@@ -80,12 +80,12 @@ public struct TargetEndpoints {
       "discoveredLabels": labels, "labels": labels, "scrapePool": .string(target.pool),
       "scrapeUrl": url, "globalUrl": url, "health": .string(health),
       "lastError": .string(last?.failure?.description ?? ""), "lastScrape": .string(time),
-      "lastScrapeDuration": seconds, "scrapeInterval": text(target.settings.interval),
-      "scrapeTimeout": text(target.settings.effectiveTimeout),
+      "lastScrapeDuration": seconds, "scrapeInterval": durationJSON(target.settings.interval),
+      "scrapeTimeout": durationJSON(target.settings.effectiveTimeout),
     ]
   }
 
-  private static func text(_ duration: Duration) -> JSONValue {
+  private static func durationJSON(_ duration: Duration) -> JSONValue {
     let milliseconds = duration.milliseconds
     return .string(milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms")
   }

@@ -3,19 +3,19 @@ import PromQL
 
 /// The latest samples, in memory. Each head starts empty, so inactive series use no memory once
 /// their head has become a block.
-struct Head {
+struct HeadBlock {
   /// The sequence number of the head. Its log and its block have the same number.
   let number: Int
   private(set) var index = SeriesLabelIndex()
   /// The time range of the samples, or nil until the first sample.
   private(set) var times: ClosedRange<Int64>?
   /// While a query holds a copy of the head, an append copies one page instead of all rows.
-  private var pages: [[Row]] = []
+  private var pages: [[SeriesRow]] = []
 
   private static let rowsPerPage = 128
 
   /// One series.
-  struct Row {
+  struct SeriesRow {
     let labels: Labels
     fileprivate var lastTime: Int64 = -1
     fileprivate var fullChunks: [Bytes] = []
@@ -51,14 +51,14 @@ struct Head {
 
   var count: Int { index.count }
 
-  subscript(row: Int) -> Row { pages[row / Self.rowsPerPage][row % Self.rowsPerPage] }
+  subscript(row: Int) -> SeriesRow { pages[row / Self.rowsPerPage][row % Self.rowsPerPage] }
 
   func codec(of row: Int) -> ValueCodec { self[row].openChunk.codec }
 
   /// Adds a series that the head does not have, and returns its row.
-  mutating func add(_ labels: Labels) -> Int {
+  mutating func addSeries(_ labels: Labels) -> Int {
     if count.isMultiple(of: Self.rowsPerPage) { pages.append([]) }
-    pages[pages.count - 1].append(Row(labels: labels))
+    pages[pages.count - 1].append(SeriesRow(labels: labels))
     index.append(labels)
     return count - 1
   }

@@ -30,7 +30,7 @@ struct SeriesLabelIndex {
       if chosen == nil, needsLabel {
         chosen = listed
       } else {
-        chosen = Self.rows(of: chosen ?? Array(0..<Int32(count)), in: listed, are: needsLabel)
+        chosen = Self.filterRows(of: chosen ?? Array(0..<Int32(count)), in: listed, are: needsLabel)
       }
       if chosen?.isEmpty == true { break }
     }
@@ -45,7 +45,7 @@ struct SeriesLabelIndex {
     return values.flatMap { matcher.accepts($0.key) == isAccepted ? $0.value : [] }.sorted()
   }
 
-  private static func rows(of all: [Int32], in listed: [Int32], are isMember: Bool) -> [Int32] {
+  private static func filterRows(of all: [Int32], in listed: [Int32], are isMember: Bool) -> [Int32] {
     var position = 0
     return all.filter { row in
       while position < listed.count, listed[position] < row { position += 1 }
@@ -101,11 +101,11 @@ extension SeriesLabelIndex {
     } catch {
       throw .damaged
     }
-    count = try reader.number(atMost: reader.rest.count)
+    count = try reader.readNumber(atMost: reader.rest.count)
     while !reader.isAtEnd {
-      let name = try reader.prefixed().text
-      for _ in 0..<(try reader.number(atMost: count)) {
-        let value = try reader.prefixed().text
+      let name = try reader.readLengthPrefixed().text
+      for _ in 0..<(try reader.readNumber(atMost: count)) {
+        let value = try reader.readLengthPrefixed().text
         postings[name, default: [:]][value] = try readRows(from: &reader)
       }
     }
@@ -113,8 +113,8 @@ extension SeriesLabelIndex {
 
   private func readRows(from reader: inout FieldReader) throws(FormatError) -> [Int32] {
     var row = -1
-    return try reader.list { reader throws(FormatError) in
-      row += try reader.number(atMost: count - row - 2) + 1
+    return try reader.readList { reader throws(FormatError) in
+      row += try reader.readNumber(atMost: count - row - 2) + 1
       return Int32(row)
     }
   }

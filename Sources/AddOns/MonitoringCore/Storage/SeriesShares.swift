@@ -3,7 +3,7 @@
 /// The cluster can use all free capacity. A namespace can grow to four times the capacity that
 /// remains free, so that others always have some. An owner's usage in the previous head is reserved
 /// for it, up to an equal share for a namespace, so the order of the first scrapes does not matter.
-struct SeriesShares {
+struct SeriesCapacityQuota {
   private let capacity: Int
   private var used: [String: Int] = [:]
   private var reserved: [String: Int] = [:]
@@ -34,8 +34,8 @@ struct SeriesShares {
   }
 
   /// The shares at the start of the next head.
-  var next: SeriesShares {
-    var next = SeriesShares(capacity: capacity)
+  var next: SeriesCapacityQuota {
+    var next = SeriesCapacityQuota(capacity: capacity)
     let ofCluster = min(used[Self.cluster] ?? 0, capacity)
     let equalShare = (capacity - ofCluster) / max(2, used.count)
     next.reserved = used.mapValues { min($0, equalShare) }

@@ -13,7 +13,7 @@ public struct SeriesStore: Core {
   public private(set) var diskFailure: DiskError?
   private let limits: SeriesStorageLimits
   private var log: SeriesLogFile
-  private var headStart: Moment?
+  private var headStart: ClockReading?
   /// The sealed heads and the blocks, each ordered by number.
   private var sealed: [SealedHead]
   private var blocks: [SeriesBlock]
@@ -66,11 +66,11 @@ public struct SeriesStore: Core {
     StorageSnapshot(blocks: blocks, heads: sealed.map(\.head) + [writer.head], read: read)
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     for event in events {
       switch event {
       case .tick: tick(at: moment, into: &effects)
-      case .performed(let error): finishWork(error, at: moment.instant, into: &effects)
+      case .performed(let error): finishDiskWork(error, at: moment.instant, into: &effects)
       case .encoded(let head):
         isEncoding = false
         if sealed.first?.head.number == head.head.number { sealed[0].file = head.file }
@@ -80,7 +80,7 @@ public struct SeriesStore: Core {
       isEncoding = true
       effects.append(.encode(oldest))
     }
-    if running == nil, let (work, operations) = nextWork(at: moment.instant) {
+    if running == nil, let (work, operations) = nextDiskWork(at: moment.instant) {
       running = work
       effects.append(.perform(operations))
     }
@@ -88,9 +88,9 @@ public struct SeriesStore: Core {
 
   // MARK: - Time
 
-  private mutating func tick(at moment: Moment, into effects: inout [Effect]) {
+  private mutating func tick(at moment: ClockReading, into effects: inout [Effect]) {
     if let batch = writer.takeBatch() { log.append(batch) }
-    if let times = writer.head.times, isHeadDue(at: moment) {
+    if let times = writer.head.times, shouldRotateHead(at: moment) {
       sealed.append(SealedHead(head: writer.rotateHead(), times: times, log: log))
       log = SeriesLogFile(number: writer.head.number)
     }
@@ -106,7 +106,7 @@ public struct SeriesStore: Core {
     effects.append(.wake(at: moment.instant + SeriesStorageLimits.logInterval))
   }
 
-  private func isHeadDue(at moment: Moment) -> Bool {
+  private func shouldRotateHead(at moment: ClockReading) -> Bool {
     guard let headStart else { return false }
     let age = moment.instant - headStart.instant
     let isFullAndOld = writer.isFull && age >= SeriesStorageLimits.fullHeadAgeMax
@@ -131,7 +131,7 @@ public struct SeriesStore: Core {
 
   // MARK: - Disk I/O
 
-  private mutating func nextWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
+  private mutating func nextDiskWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
     if let path = garbage.popLast() { return (.removal, [.remove(path)]) }
     if let retryTime, now < retryTime { return nil }
     // An encoded block makes its log unnecessary, and that log may be the file that fails.
@@ -149,20 +149,20 @@ public struct SeriesStore: Core {
     return (.block(block), operations)
   }
 
-  private mutating func finishWork(
+  private mutating func finishDiskWork(
     _ error: DiskError?, at now: Instant, into effects: inout [Effect]
   ) {
     guard let work = running.take() else { preconditionFailure("only what was begun ends") }
     switch (work, error) {
     case (.removal, nil), (.removal, .notFound): return
-    case (.removal, let error?): return effects.append(.log(.cannotRemove(error)))
+    case (.removal, let error?): return effects.append(.log(.removalFailure(error)))
     case (.log(let path, let end), nil): markLogDurable(path, upTo: end)
     case (.block(let block), nil): addBlock(block)
     case (.block, _?): garbage.append(SeriesBlock.unfinishedPath)
     case (.log, _?): break
     }
     if let error {
-      if diskFailure == nil { effects.append(.log(.cannotWrite(error))) }
+      if diskFailure == nil { effects.append(.log(.writeFailure(error))) }
       (diskFailure, retryTime) = (error, now + SeriesStorageLimits.retryDelay)
     } else if diskFailure != nil, sealed.isEmpty {
       diskFailure = nil
@@ -185,7 +185,7 @@ public struct SeriesStore: Core {
 
 /// A head that accepts no more samples, and is about to be written as a block.
 public struct SealedHead: Sendable {
-  let head: Head
+  let head: HeadBlock
   let times: ClosedRange<Int64>
   var log: SeriesLogFile
   var file: Bytes?
@@ -197,11 +197,11 @@ public struct SealedHead: Sendable {
 }
 
 extension LogMessage {
-  fileprivate static func cannotWrite(_ error: DiskError) -> LogMessage {
+  fileprivate static func writeFailure(_ error: DiskError) -> LogMessage {
     LogMessage(.disk(error), consequence: "failed to write samples to disk; keeping them in memory")
   }
 
-  fileprivate static func cannotRemove(_ error: DiskError) -> LogMessage {
+  fileprivate static func removalFailure(_ error: DiskError) -> LogMessage {
     LogMessage(
       .disk(error),
       consequence: "failed to delete an obsolete file; it remains until the next start")

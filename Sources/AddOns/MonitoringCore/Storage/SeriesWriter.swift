@@ -20,10 +20,10 @@ public struct SeriesHandle: Sendable {
 /// Appends samples to the active head. Queries see them immediately, and they are written to the
 /// log shortly afterwards.
 public struct SeriesWriter: Sendable {
-  private(set) var head: Head
+  private(set) var head: HeadBlock
   private var batch = LogBatch()
   private var rows: [Labels: Int] = [:]
-  private var shares: SeriesShares
+  private var shares: SeriesCapacityQuota
   private var hasRejectedSeries = false
   /// The maximum number of series in a head.
   public let seriesMax: Int
@@ -38,11 +38,11 @@ public struct SeriesWriter: Sendable {
   }
 
   init(headNumber: Int, seriesMax: Int) {
-    head = Head(number: headNumber)
+    head = HeadBlock(number: headNumber)
     self.seriesMax = seriesMax
     let (capacity, overflow) = seriesMax.multipliedReportingOverflow(
       by: 4 * SeriesStorageLimits.labelBytesPerSeries)
-    shares = SeriesShares(capacity: (overflow ? .max : capacity) / 4)
+    shares = SeriesCapacityQuota(capacity: (overflow ? .max : capacity) / 4)
   }
 
   /// The number of series in the active head.
@@ -54,7 +54,7 @@ public struct SeriesWriter: Sendable {
   @discardableResult
   public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> Outcome {
     if series.head != head.number {
-      guard let row = rows[series.labels] ?? add(series) else { return .tooManySeries }
+      guard let row = rows[series.labels] ?? addSeries(series) else { return .tooManySeries }
       (series.head, series.row) = (head.number, row)
     }
     guard let code = head.append(sample, to: series.row) else { return .outOfOrder }
@@ -63,13 +63,13 @@ public struct SeriesWriter: Sendable {
     return .stored
   }
 
-  private mutating func add(_ series: SeriesHandle) -> Int? {
+  private mutating func addSeries(_ series: SeriesHandle) -> Int? {
     let size = max(series.labels.byteCount, SeriesStorageLimits.labelBytesPerSeries)
     guard series.ignoresLimit || shares.allocate(size, for: series.namespace) else {
       hasRejectedSeries = true
       return nil
     }
-    let row = head.add(series.labels)
+    let row = head.addSeries(series.labels)
     rows[series.labels] = row
     batch.newSeries.append(series.labels)
     return row
@@ -83,10 +83,10 @@ public struct SeriesWriter: Sendable {
   }
 
   /// Starts the next head, and returns the previous one.
-  mutating func rotateHead() -> Head {
+  mutating func rotateHead() -> HeadBlock {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
     (shares, hasRejectedSeries) = (shares.next, false)
-    defer { (head, rows, batch) = (Head(number: head.number + 1), [:], LogBatch()) }
+    defer { (head, rows, batch) = (HeadBlock(number: head.number + 1), [:], LogBatch()) }
     return head
   }
 }

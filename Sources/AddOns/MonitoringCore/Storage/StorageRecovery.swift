@@ -42,7 +42,7 @@ public struct StorageRecovery {
 
   private mutating func recoverLog(_ file: Bytes, number: Int) throws(StorageError) {
     let log = SeriesLogFile(number: number, durableBytes: file.count)
-    var head = Head(number: number)
+    var head = HeadBlock(number: number)
     if !blocks.contains(where: { $0.number == number }) {
       try replay(file, at: log.path, into: &head)
     }
@@ -50,7 +50,7 @@ public struct StorageRecovery {
     heads.append(SealedHead(head: head, times: times, log: log))
   }
 
-  private mutating func replay(_ file: Bytes, at path: FilePath, into head: inout Head)
+  private mutating func replay(_ file: Bytes, at path: FilePath, into head: inout HeadBlock)
     throws(StorageError)
   {
     var offset = 0

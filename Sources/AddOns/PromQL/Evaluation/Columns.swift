@@ -1,6 +1,6 @@
 /// The samples of several series, ordered by step. A column holds the values of one step, in the
 /// order of their series.
-struct Columns {
+struct SamplesByStep {
   private var values: [Double]
   /// For each index into a column, the index of the series that the value came from.
   private(set) var owners: [Int]
@@ -50,11 +50,11 @@ struct Columns {
 
 extension Evaluator {
   /// Builds the columns, and charges for their steps, which may far outnumber their samples.
-  func columns(of members: [TimeSeries], at steps: EvaluationSteps) throws(QueryEvaluationError)
-    -> Columns
+  func samplesByStep(of members: [TimeSeries], at steps: EvaluationSteps) throws(QueryEvaluationError)
+    -> SamplesByStep
   {
-    let columns = Columns(members, at: steps)
-    try charge(columns.occupied.count * Cost.storedSample)
+    let columns = SamplesByStep(members, at: steps)
+    try chargeWork(columns.occupied.count * Cost.storedSample)
     return columns
   }
 }

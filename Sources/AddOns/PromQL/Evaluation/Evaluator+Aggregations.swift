@@ -10,7 +10,7 @@ extension Evaluator {
 
     func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) throws -> [TimeSeries] {
       try groups.map { key, members in
-        TimeSeries(labels: key, samples: try columns(of: members, at: steps).reduce(value))
+        TimeSeries(labels: key, samples: try samplesByStep(of: members, at: steps).reduce(value))
       }
     }
     switch kind {
@@ -26,19 +26,19 @@ extension Evaluator {
     case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
     case .countValues:
       let name = arguments[0].string
-      guard Labels.isPlain(name: name) else { throw QueryEvaluationError.invalidLabelName(name) }
+      guard Labels.isValidUnquoted(name: name) else { throw QueryEvaluationError.invalidLabelName(name) }
       groups = try groups.flatMap { try split($0.members, key: $0.key, byValueInto: name) }
         .grouped { $0 }
       return try reduce { values, _ in Double(values.count) }
     case .topk, .bottomk:
-      let counts = try parameter.map(Self.count)
+      let counts = try parameter.map(Self.integerParameter)
       return try groups.flatMap {
-        try extremes(of: $0.members, counts: counts, isDescending: kind == .topk, at: steps)
+        try topOrBottomSamples(of: $0.members, counts: counts, isDescending: kind == .topk, at: steps)
       }
     }
   }
 
-  private static func count(_ parameter: Double) throws(QueryEvaluationError) -> Int {
+  private static func integerParameter(_ parameter: Double) throws(QueryEvaluationError) -> Int {
     guard let count = Int(exactly: parameter.rounded(.towardZero)) else {
       throw .countOverflow(parameter)
     }
@@ -46,17 +46,17 @@ extension Evaluator {
   }
 
   /// Selects the highest or lowest samples at each step.
-  private func extremes(
+  private func topOrBottomSamples(
     of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
   )
     throws -> [TimeSeries]
   {
-    let columns = try columns(of: members, at: steps)
+    let columns = try samplesByStep(of: members, at: steps)
     var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {
       let column = columns[step]
-      try charge(Function.Complexity.sorting.units(for: column.count))
-      let ranking = column.indices.sorted { column[$0].ranks(before: column[$1], isDescending) }
+      try chargeWork(Function.Complexity.sorting.workUnits(for: column.count))
+      let ranking = column.indices.sorted { column[$0].isOrdered(before: column[$1], isDescending) }
       for index in ranking.prefix(counts[step]) {
         selected[columns.owners[index]].samples.append(
           Sample(time: steps[step], value: column[index]))
@@ -74,7 +74,7 @@ extension Evaluator {
     let samplesPerSeries = 32
     return try members.flatMap { series in
       let parts = Dictionary(grouping: series.samples) { $0.value.bitPattern }
-      try hold(samples: parts.count * samplesPerSeries)
+      try reserveMemory(samples: parts.count * samplesPerSeries)
       return parts.sorted { $0.key < $1.key }.map { _, samples in
         var labels = key
         labels[name] = GoFloat.fixed(samples[0].value)
@@ -87,13 +87,13 @@ extension Evaluator {
 extension [TimeSeries] {
   /// Sorts by the first sample's value, because the order matters only in an instant query.
   func sortedByValue(isDescending: Bool) -> [TimeSeries] {
-    sorted { $0.samples[0].value.ranks(before: $1.samples[0].value, isDescending) }
+    sorted { $0.samples[0].value.isOrdered(before: $1.samples[0].value, isDescending) }
   }
 }
 
 extension Double {
   /// NaN comes last in both directions.
-  fileprivate func ranks(before other: Double, _ isDescending: Bool) -> Bool {
+  fileprivate func isOrdered(before other: Double, _ isDescending: Bool) -> Bool {
     other.isNaN ? !isNaN : isDescending ? self > other : self < other
   }
 }

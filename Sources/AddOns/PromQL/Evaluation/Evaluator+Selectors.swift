@@ -1,8 +1,8 @@
 /// Reads samples from the source. Only one series' stored samples are in memory at a time.
 extension Evaluator {
   /// Evaluates an instant selector: at each step the latest sample, unless it is old or stale.
-  func select(
-    _ matchers: [LabelMatcher], _ timing: Timing, at steps: EvaluationSteps,
+  func evaluateInstantSelector(
+    _ matchers: [LabelMatcher], _ timing: TimeModifiers, at steps: EvaluationSteps,
     value: (Sample) -> Double
   ) throws -> [TimeSeries] {
     let window = window(of: QueryLimits.lookbackMilliseconds, timing, at: steps)
@@ -23,16 +23,16 @@ extension Evaluator {
   }
 
   /// Reduces each series' window at each step to one value. Empty windows are left out.
-  func reduce(
+  func reduceWindows(
     _ range: RangeVector, at steps: EvaluationSteps,
-    by value: (Window, _ step: Int) throws -> Double?
+    by value: (SampleWindow, _ step: Int) throws -> Double?
   )
     throws -> [TimeSeries]
   {
     let sliding = window(of: range.milliseconds, range.timing, at: steps)
     return try mapSeries(of: range.origin, in: sliding.times) { stored in
       let samples = stored.filter { !$0.isStale }
-      var window = Window(over: samples)
+      var window = SampleWindow(over: samples)
       return try sliding.slide(over: samples) { step, inside in
         window.indices = inside
         window.bounds = sliding.bounds(at: steps[step])
@@ -42,7 +42,7 @@ extension Evaluator {
     }
   }
 
-  private func window(of milliseconds: Int64, _ timing: Timing, at steps: EvaluationSteps)
+  private func window(of milliseconds: Int64, _ timing: TimeModifiers, at steps: EvaluationSteps)
     -> SlidingWindow
   {
     let anchor: Int64? =
@@ -64,9 +64,9 @@ extension Evaluator {
   ) throws -> [TimeSeries] {
     var result: [TimeSeries] = []
     func add(_ labels: Labels, _ input: [Sample]) throws {
-      try charge(Cost.series + input.count * Cost.storedSample)
+      try chargeWork(Cost.series + input.count * Cost.storedSample)
       let samples = try transform(input)
-      try hold(samples: samples.count)
+      try reserveMemory(samples: samples.count)
       if !samples.isEmpty { result.append(TimeSeries(labels: labels, samples: samples)) }
     }
     switch origin {

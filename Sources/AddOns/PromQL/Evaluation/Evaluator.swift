@@ -31,12 +31,12 @@ final class Evaluator {
     guard !steps.isEmpty else { return [] }
     let heldBefore = heldSamples
     // Any node may need an array with one entry for each step.
-    try hold(samples: steps.count)
+    try reserveMemory(samples: steps.count)
     let result = try evaluate(expression, at: steps)
     // The operands have been released by now.
     heldSamples = heldBefore
-    try hold(samples: result.sampleCount)
-    try charge(result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
+    try reserveMemory(samples: result.sampleCount)
+    try chargeWork(result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
     return result
   }
 
@@ -50,12 +50,12 @@ final class Evaluator {
   {
     switch expression {
     case .number(let number): Self.scalar(at: steps) { _ in number }
-    case .selector(let matchers, let timing): try select(matchers, timing, at: steps) { $0.value }
+    case .selector(let matchers, let timing): try evaluateInstantSelector(matchers, timing, at: steps) { $0.value }
     case .negation(let operand):
       try series(of: operand, at: steps).withoutNames().mapValues { -$0.value }
-    case .binary(let operation): try combine(operation, at: steps)
+    case .binary(let operation): try evaluateBinaryOperation(operation, at: steps)
     case .aggregation(let aggregation): try aggregate(aggregation, at: steps)
-    case .call(let function, let arguments): try call(function, arguments, at: steps)
+    case .call(let function, let arguments): try evaluateCall(function, arguments, at: steps)
     case .text, .window: preconditionFailure("types were checked")
     }
   }
@@ -65,12 +65,12 @@ final class Evaluator {
     [TimeSeries(labels: [:], samples: steps.map { Sample(time: $0, value: value($0)) })]
   }
 
-  func hold(samples count: Int) throws(QueryEvaluationError) {
+  func reserveMemory(samples count: Int) throws(QueryEvaluationError) {
     heldSamples += count
     guard heldSamples <= limits.samplesMax else { throw .tooManySamples(limit: limits.samplesMax) }
   }
 
-  func charge(_ units: Int) throws(QueryEvaluationError) {
+  func chargeWork(_ units: Int) throws(QueryEvaluationError) {
     work += units
     guard work <= limits.workMax else { throw .tooMuchWork }
   }

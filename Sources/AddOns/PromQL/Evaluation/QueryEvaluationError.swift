@@ -34,7 +34,7 @@ public enum QueryEvaluationError: Error, Equatable, Sendable, CustomStringConver
       "multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)"
     case .ambiguousGrouping:
       "multiple matches for labels: grouping labels must ensure unique matches"
-    case .invalidLabelName(let name): "invalid label name \(GoText.quoted(name))"
+    case .invalidLabelName(let name): "invalid label name \(GoStringFormatting.quoted(name))"
     case .invalidPattern(let text): "invalid regular expression in label_replace(): \(text)"
     case .invalidDestination(let name, let function):
       "invalid destination label name in \(function)(): \(name)"

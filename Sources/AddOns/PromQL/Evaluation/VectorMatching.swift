@@ -19,7 +19,7 @@ struct VectorMatching {
     let indicesByKey = indicesByKey(in: vector)
     let partners = Dictionary(grouping: other) { modifiers.matching.key(of: $0.labels) }
     for (key, indices) in indicesByKey {
-      let columns = try evaluator.columns(of: partners[key] ?? [], at: steps)
+      let columns = try evaluator.samplesByStep(of: partners[key] ?? [], at: steps)
       for index in indices {
         result[index].samples.removeAll { columns[steps.index(at: $0.time)].isEmpty == isMatched }
       }
@@ -31,10 +31,10 @@ struct VectorMatching {
   func join(_ left: [TimeSeries], _ right: [TimeSeries]) throws -> [TimeSeries] {
     let (many, one) = isSwapped ? (right, left) : (left, right)
     let indicesByKey = indicesByKey(in: many)
-    let sizes = many.sizes(at: steps)
+    let sizes = many.seriesCounts(at: steps)
     var results = [[TimeSeries]](repeating: [], count: many.count)
     for (key, partners) in one.grouped(by: modifiers.matching.key) {
-      let columns = try evaluator.columns(of: partners, at: steps)
+      let columns = try evaluator.samplesByStep(of: partners, at: steps)
       // Prometheus ignores duplicates at the steps where the other side is empty.
       if let step = columns.occupied.first(where: { columns[$0].count > 1 && sizes[$0] > 0 }) {
         let duplicates = columns[step].indices.map { partners[columns.owners[$0]].labels }
@@ -42,10 +42,10 @@ struct VectorMatching {
           key: key, isOnLeft: isSwapped, duplicates[0], duplicates[1])
       }
       let indices = indicesByKey[key] ?? []
-      for index in indices { results[index] = try pair(many[index], with: partners, columns) }
+      for index in indices { results[index] = try joinSeries(many[index], with: partners, columns) }
       if indices.count > 1 { try checkUnique(indices.flatMap { results[$0] }) }
     }
-    return try Array(results.joined()).merged()
+    return try Array(results.joined()).mergedByLabels()
   }
 
   private func indicesByKey(in vector: [TimeSeries]) -> [Labels: [Int]] {
@@ -54,7 +54,7 @@ struct VectorMatching {
 
   /// Pairs one series with its partners. It starts a new series whenever the partner changes,
   /// because labels may be copied from the partner.
-  private func pair(_ series: TimeSeries, with partners: [TimeSeries], _ columns: Columns) throws
+  private func joinSeries(_ series: TimeSeries, with partners: [TimeSeries], _ columns: SamplesByStep) throws
     -> [TimeSeries]
   {
     var runs: [TimeSeries] = []
@@ -66,7 +66,7 @@ struct VectorMatching {
       guard let value = operation.apply(left, right, keeping: left) else { continue }
       let partner = columns.owners[column.startIndex]
       if partner != lastPartner {
-        try evaluator.charge(Evaluator.Cost.series)
+        try evaluator.chargeWork(Evaluator.Cost.series)
         let labels = resultLabels(series.labels, partner: partners[partner].labels)
         runs.append(TimeSeries(labels: labels, samples: []))
         lastPartner = partner
@@ -86,17 +86,17 @@ struct VectorMatching {
   /// Checks the results that have one key in common.
   private func checkUnique(_ results: [TimeSeries]) throws(QueryEvaluationError) {
     guard modifiers.cardinality == .oneToOne else {
-      _ = try results.merged(or: .ambiguousGrouping)
+      _ = try results.mergedByLabels(or: .ambiguousGrouping)
       return
     }
-    let columns = Columns(results, at: steps)
+    let columns = SamplesByStep(results, at: steps)
     if columns.occupied.contains(where: { columns[$0].count > 1 }) { throw .implicitManyToOne }
   }
 }
 
 extension [TimeSeries] {
   /// Counts for each step the series that have a sample there.
-  func sizes(at steps: EvaluationSteps) -> [Int] {
+  func seriesCounts(at steps: EvaluationSteps) -> [Int] {
     var sizes = [Int](repeating: 0, count: steps.count)
     for series in self {
       for sample in series.samples { sizes[steps.index(at: sample.time)] += 1 }

@@ -1,5 +1,5 @@
 /// The text of an expression, broken into lines as Prometheus' formatter breaks it.
-struct Layout {
+struct ExpressionLayout {
   private(set) var lines: [String]
 
   /// The maximum length of an expression on one line, excluding indentation.
@@ -10,19 +10,19 @@ struct Layout {
   }
 
   /// Lays out `head(first, second)`.
-  init(_ head: String, enclosing parts: [Layout]) {
+  init(_ head: String, enclosing parts: [ExpressionLayout]) {
     let flat = "\(head)(\(parts.map { $0.lines[0] }.joined(separator: ", ")))"
-    let listed = parts.dropLast().map { $0.between("", ",") } + parts.suffix(1)
-    lines = Self.fits(flat, parts) ? [flat] : [head + "("] + listed.flatMap(\.indented) + [")"]
+    let listed = parts.dropLast().map { $0.enclosedBy("", ",") } + parts.suffix(1)
+    lines = Self.fitsOnOneLine(flat, parts) ? [flat] : [head + "("] + listed.flatMap(\.indented) + [")"]
   }
 
   /// Lays out `left sign right`.
-  init(_ left: Layout, _ sign: String, _ right: Layout) {
+  init(_ left: ExpressionLayout, _ sign: String, _ right: ExpressionLayout) {
     let flat = "\(left.lines[0]) \(sign) \(right.lines[0])"
-    lines = Self.fits(flat, [left, right]) ? [flat] : left.indented + [sign] + right.indented
+    lines = Self.fitsOnOneLine(flat, [left, right]) ? [flat] : left.indented + [sign] + right.indented
   }
 
-  func between(_ prefix: String, _ suffix: String) -> Layout {
+  func enclosedBy(_ prefix: String, _ suffix: String) -> ExpressionLayout {
     var layout = self
     layout.lines[0] = prefix + lines[0].drop { $0 == " " && !prefix.isEmpty }
     layout.lines[lines.count - 1] += suffix
@@ -31,7 +31,7 @@ struct Layout {
 
   private var indented: [String] { lines.map { "  " + $0 } }
 
-  private static func fits(_ flat: String, _ parts: [Layout]) -> Bool {
+  private static func fitsOnOneLine(_ flat: String, _ parts: [ExpressionLayout]) -> Bool {
     flat.utf8.count <= lineBytesMax && parts.allSatisfy { $0.lines.count == 1 }
   }
 }

@@ -1,39 +1,39 @@
 import Base
 
 extension QueryExpression {
-  var layout: Layout {
+  var layout: ExpressionLayout {
     switch self {
-    case .number(let number): Layout(GoFloat.general(number))
-    case .text(let text): Layout(GoText.quoted(text))
-    case .selector(let matchers, let timing): Layout(matchers.selectorText + timing.text)
+    case .number(let number): ExpressionLayout(GoFloat.general(number))
+    case .text(let text): ExpressionLayout(GoStringFormatting.quoted(text))
+    case .selector(let matchers, let timing): ExpressionLayout(matchers.selectorText + timing.text)
     case .window(let range): range.layout
     case .negation(let operand):
-      operand.layout(binding: BinaryOperation.Kind.powerPrecedence).between("-", "")
+      operand.layout(binding: BinaryOperation.Kind.powerPrecedence).enclosedBy("-", "")
     case .binary(let operation): operation.layout
     case .aggregation(let aggregation): aggregation.layout
     case .call(let function, let arguments):
-      Layout(function.name, enclosing: arguments.map(\.layout))
+      ExpressionLayout(function.name, enclosing: arguments.map(\.layout))
     }
   }
 
   /// Adds parentheses unless the expression's operator has at least this precedence.
-  fileprivate func layout(binding least: Int) -> Layout {
+  fileprivate func layout(binding least: Int) -> ExpressionLayout {
     let precedence: Int =
       switch self {
       case .binary(let operation): operation.kind.precedence
       case .negation: BinaryOperation.Kind.powerPrecedence
       case .number, .text, .selector, .window, .aggregation, .call: .max
       }
-    return precedence < least ? Layout("", enclosing: [layout]) : layout
+    return precedence < least ? ExpressionLayout("", enclosing: [layout]) : layout
   }
 }
 
 extension BinaryOperation {
-  fileprivate var layout: Layout {
+  fileprivate var layout: ExpressionLayout {
     let own = kind.precedence
     // Only the power operator is right-associative.
     let isPower = own == Kind.powerPrecedence
-    return Layout(
+    return ExpressionLayout(
       left.layout(binding: isPower ? own + 1 : own),
       sign + (modifiers.returnsBool ? " bool" : "") + matchingText,
       right.layout(binding: isPower ? own : own + 1))
@@ -51,41 +51,41 @@ extension BinaryOperation {
     let group =
       switch modifiers.cardinality {
       case .oneToOne: ""
-      case .manyToOne: " group_left \(list(modifiers.copiedLabels))"
-      case .oneToMany: " group_right \(list(modifiers.copiedLabels))"
+      case .manyToOne: " group_left \(formatLabelList(modifiers.copiedLabels))"
+      case .oneToMany: " group_right \(formatLabelList(modifiers.copiedLabels))"
       }
     return switch modifiers.matching {
-    case .only(let names): " on \(list(names))\(group)"
+    case .only(let names): " on \(formatLabelList(names))\(group)"
     case .allBut(let names):
-      names.isEmpty && group.isEmpty ? "" : " ignoring \(list(names))\(group)"
+      names.isEmpty && group.isEmpty ? "" : " ignoring \(formatLabelList(names))\(group)"
     }
   }
 }
 
 extension Aggregation {
-  fileprivate var layout: Layout {
+  fileprivate var layout: ExpressionLayout {
     let clause =
       switch grouping {
-      case .only(let names): names.isEmpty ? "" : " by \(list(names)) "
-      case .allBut(let names): " without \(list(names)) "
+      case .only(let names): names.isEmpty ? "" : " by \(formatLabelList(names)) "
+      case .allBut(let names): " without \(formatLabelList(names)) "
       }
-    return Layout(kind.rawValue + clause, enclosing: arguments.map(\.layout))
+    return ExpressionLayout(kind.rawValue + clause, enclosing: arguments.map(\.layout))
   }
 }
 
 extension RangeVector {
-  fileprivate var layout: Layout {
-    let length = Milliseconds.text(ofDuration: milliseconds)
+  fileprivate var layout: ExpressionLayout {
+    let length = MillisecondConversion.text(ofDuration: milliseconds)
     switch origin {
-    case .stored(let matchers): return Layout("\(matchers.selectorText)[\(length)]\(timing.text)")
+    case .stored(let matchers): return ExpressionLayout("\(matchers.selectorText)[\(length)]\(timing.text)")
     case .subquery(let inner, let step):
-      let brackets = "[\(length):\(Milliseconds.text(ofDuration: step))]"
-      return inner.layout(binding: .max).between("", brackets + timing.text)
+      let brackets = "[\(length):\(MillisecondConversion.text(ofDuration: step))]"
+      return inner.layout(binding: .max).enclosedBy("", brackets + timing.text)
     }
   }
 }
 
-extension Timing {
+extension TimeModifiers {
   fileprivate var text: String {
     let anchorText =
       switch anchor {
@@ -96,7 +96,7 @@ extension Timing {
       }
     guard offsetMilliseconds != 0 else { return anchorText }
     let sign = offsetMilliseconds < 0 ? "-" : ""
-    return "\(anchorText) offset \(sign)\(Milliseconds.text(ofDuration: abs(offsetMilliseconds)))"
+    return "\(anchorText) offset \(sign)\(MillisecondConversion.text(ofDuration: abs(offsetMilliseconds)))"
   }
 }
 
@@ -104,7 +104,7 @@ extension [LabelMatcher] {
   fileprivate var selectorText: String {
     let name = bareName ?? ""
     let conditions = filter { name.isEmpty || $0.name != Labels.metricName }.map {
-      "\(spelling(ofLabel: $0.name))\($0.relation.rawValue)\(GoText.quoted($0.value))"
+      "\(queryText(ofLabel: $0.name))\($0.relation.rawValue)\(GoStringFormatting.quoted($0.value))"
     }
     return conditions.isEmpty ? name : "\(name){\(conditions.sorted().joined(separator: ","))}"
   }
@@ -120,10 +120,10 @@ extension [LabelMatcher] {
   }
 }
 
-private func list(_ labels: some Sequence<String>) -> String {
-  "(\(labels.sorted().map(spelling(ofLabel:)).joined(separator: ", ")))"
+private func formatLabelList(_ labels: some Sequence<String>) -> String {
+  "(\(labels.sorted().map(queryText(ofLabel:)).joined(separator: ", ")))"
 }
 
-private func spelling(ofLabel name: String) -> String {
-  Labels.isPlain(name: name) ? name : GoText.quoted(name)
+private func queryText(ofLabel name: String) -> String {
+  Labels.isValidUnquoted(name: name) ? name : GoStringFormatting.quoted(name)
 }

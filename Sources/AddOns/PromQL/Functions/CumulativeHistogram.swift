@@ -51,7 +51,7 @@ extension Evaluator {
       let buckets = members.compactMap { series in
         Double(series.labels["le"]).map { (bound: $0, series: series) }
       }.sorted { $0.bound < $1.bound }
-      let columns = try columns(of: buckets.map(\.series), at: steps)
+      let columns = try samplesByStep(of: buckets.map(\.series), at: steps)
       let samples = columns.reduce { counts, step in
         var histogram = CumulativeHistogram()
         for index in counts.indices {
@@ -60,6 +60,6 @@ extension Evaluator {
         return histogram.quantile(fractions[step])
       }
       return TimeSeries(labels: key.withoutName, samples: samples)
-    }.merged()
+    }.mergedByLabels()
   }
 }

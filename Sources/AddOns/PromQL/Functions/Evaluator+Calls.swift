@@ -1,18 +1,18 @@
 extension Evaluator {
-  func call(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps) throws
+  func evaluateCall(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
     switch function.body {
-    case .ofValue(let value): try map(arguments, at: steps, by: value)
-    case .ofWindow(let effort, let value): try reduce(arguments, effort, at: steps, by: value)
+    case .ofValue(let value): try evaluateValueFunction(arguments, at: steps, by: value)
+    case .ofWindow(let effort, let value): try evaluateWindowFunction(arguments, effort, at: steps, by: value)
     case .time: Self.scalar(at: steps) { $0.inSeconds }
     case .pi: Self.scalar(at: steps) { _ in .pi }
     case .vector: try series(of: arguments[0], at: steps)
-    case .scalar: try onlyValue(of: arguments[0], at: steps)
+    case .scalar: try scalarValue(of: arguments[0], at: steps)
     case .timestamp: try timestamps(of: arguments[0], at: steps)
-    case .absent: try absence(of: arguments[0], at: steps)
+    case .absent: try evaluateAbsent(of: arguments[0], at: steps)
     case .lastOverTime:
-      try reduce(arguments[0].range, at: steps) { window, _ in window.values.last }
+      try reduceWindows(arguments[0].range, at: steps) { window, _ in window.values.last }
     case .sort(let isDescending):
       try series(of: arguments[0], at: steps).sortedByValue(isDescending: isDescending)
     case .labelReplace: try replaceLabel(arguments, at: steps)
@@ -21,7 +21,7 @@ extension Evaluator {
     }
   }
 
-  private func map(
+  private func evaluateValueFunction(
     _ arguments: [QueryExpression], at steps: EvaluationSteps, by value: Function.OfValue
   ) throws
     -> [TimeSeries]
@@ -32,19 +32,19 @@ extension Evaluator {
       ?? Self.scalar(at: steps) { $0.inSeconds }
     let scalars = try scalars(among: arguments, at: steps)
     return try vector.mapValues {
-      value($0.value, Function.Scalars(columns: scalars, step: steps.index(at: $0.time)))
+      value($0.value, Function.ScalarArguments(columns: scalars, step: steps.index(at: $0.time)))
     }
   }
 
-  private func reduce(
+  private func evaluateWindowFunction(
     _ arguments: [QueryExpression], _ effort: Function.Complexity, at steps: EvaluationSteps,
     by value: Function.OfWindow
   ) throws -> [TimeSeries] {
     let scalars = try scalars(among: arguments, at: steps)
     let range = arguments.filter { $0.type == .matrix }[0].range
-    let reduced = try reduce(range, at: steps) { window, step in
-      try charge(effort.units(for: window.indices.count) + window.resetCount)
-      return try value(window, Function.Scalars(columns: scalars, step: step))
+    let reduced = try reduceWindows(range, at: steps) { window, step in
+      try chargeWork(effort.workUnits(for: window.indices.count) + window.resetCount)
+      return try value(window, Function.ScalarArguments(columns: scalars, step: step))
     }
     return try reduced.withoutNames()
   }
@@ -55,10 +55,10 @@ extension Evaluator {
     try arguments.filter { $0.type == .scalar }.map { try scalars(of: $0, at: steps) }
   }
 
-  private func onlyValue(of vector: QueryExpression, at steps: EvaluationSteps) throws
+  private func scalarValue(of vector: QueryExpression, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
-    let columns = try columns(of: try series(of: vector, at: steps), at: steps)
+    let columns = try samplesByStep(of: try series(of: vector, at: steps), at: steps)
     return Self.scalar(at: steps) { time in
       let column = columns[steps.index(at: time)]
       return column.count == 1 ? column[column.startIndex] : .nan
@@ -73,15 +73,15 @@ extension Evaluator {
     guard case .selector(let matchers, let timing) = vector else {
       return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
     }
-    return try select(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues { $0.value }
+    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues { $0.value }
   }
 
-  private func absence(of vector: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries]
+  private func evaluateAbsent(of vector: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries]
   {
     let present =
       vector.type == .matrix
-      ? try reduce(vector.range, at: steps) { _, _ in 1 } : try series(of: vector, at: steps)
-    let samples = zip(steps, present.sizes(at: steps)).compactMap { time, size in
+      ? try reduceWindows(vector.range, at: steps) { _, _ in 1 } : try series(of: vector, at: steps)
+    let samples = zip(steps, present.seriesCounts(at: steps)).compactMap { time, size in
       size == 0 ? Sample(time: time, value: 1) : nil
     }
     return samples.isEmpty ? [] : [TimeSeries(labels: vector.requiredLabels, samples: samples)]

@@ -14,7 +14,7 @@ extension Evaluator {
     return try setLabel(arguments, in: "label_replace", at: steps) { labels in
       let length = labels[name].utf8.count
       let bytesMax = template.utf8.count + references * length
-      try charge(pattern.size * (length + 1) + bytesMax * Cost.labelByte)
+      try chargeWork(pattern.size * (length + 1) + bytesMax * Cost.labelByte)
       return pattern.expand(template, in: labels[name])
     }
   }
@@ -25,7 +25,7 @@ extension Evaluator {
     return try setLabel(arguments, in: "label_join", at: steps) { labels in
       let parts = names.map { labels[$0] }
       for part in parts {
-        try charge((1 + part.utf8.count + separator.utf8.count) * Cost.labelByte)
+        try chargeWork((1 + part.utf8.count + separator.utf8.count) * Cost.labelByte)
       }
       return parts.joined(separator: separator)
     }
@@ -38,13 +38,13 @@ extension Evaluator {
     to value: (Labels) throws -> String?
   ) throws -> [TimeSeries] {
     let name = arguments[1].string
-    guard Labels.isPlain(name: name) else {
+    guard Labels.isValidUnquoted(name: name) else {
       throw QueryEvaluationError.invalidDestination(name, function: function)
     }
     var vector = try series(of: arguments[0], at: steps)
     for index in vector.indices {
       if let value = try value(vector[index].labels) { vector[index].labels[name] = value }
     }
-    return try vector.merged()
+    return try vector.mergedByLabels()
   }
 }

@@ -5,20 +5,20 @@ struct Function: Sendable {
   let parameters: [QueryValueType]
   let argumentCounts: ClosedRange<Int>
   let result: QueryValueType
-  let body: Body
+  let body: Implementation
 
   /// A call's scalar arguments, at one step.
-  struct Scalars {
+  struct ScalarArguments {
     let columns: [[Double]]
     let step: Int
 
     subscript(index: Int) -> Double { columns[index][step] }
   }
 
-  typealias OfValue = @Sendable (Double, Scalars) -> Double?
-  typealias OfWindow = @Sendable (Window, Scalars) throws -> Double?
+  typealias OfValue = @Sendable (Double, ScalarArguments) -> Double?
+  typealias OfWindow = @Sendable (SampleWindow, ScalarArguments) throws -> Double?
 
-  enum Body {
+  enum Implementation {
     /// Maps each sample of an instant vector. Nil drops the sample.
     case ofValue(OfValue)
     /// Reduces each window of a range vector. Nil gives no sample.
@@ -32,7 +32,7 @@ struct Function: Sendable {
   enum Complexity {
     case constant, linear, sorting
 
-    func units(for count: Int) -> Int {
+    func workUnits(for count: Int) -> Int {
       switch self {
       case .constant: 1
       case .linear: count
@@ -44,7 +44,7 @@ struct Function: Sendable {
   init(
     _ parameters: [QueryValueType], counts: ClosedRange<Int>? = nil,
     result: QueryValueType = .vector,
-    _ body: Body
+    _ body: Implementation
   ) {
     self.parameters = parameters
     argumentCounts = counts ?? parameters.count...parameters.count
@@ -54,10 +54,10 @@ struct Function: Sendable {
 
   static let named = Dictionary(
     uniqueKeysWithValues: [ofVectors, ofNumbers, ofDates, ofWindows].joined().map {
-      ($0, $1.called($0))
+      ($0, $1.withName($0))
     })
 
-  private func called(_ name: String) -> Function {
+  private func withName(_ name: String) -> Function {
     var function = self
     function.name = name
     return function

@@ -1,5 +1,5 @@
 /// The samples of one series that a range vector has at one step. There is at least one.
-struct Window {
+struct SampleWindow {
   private let samples: [Sample]
   private let allValues: [Double]
   /// The indexes at which the value decreases. They let a rate avoid scanning every sample of every
@@ -57,8 +57,8 @@ struct Window {
       if change > 0, first.value >= 0, sinceZero < gapBefore { gapBefore = sinceZero }
     }
     let interval = sampled / Double(indices.count - 1)
-    func bridged(_ gap: Double) -> Double { gap < interval * 1.1 ? gap : interval / 2 }
-    let covered = sampled + bridged(gapBefore) + bridged((bounds.upperBound - last.time).inSeconds)
+    func extrapolatedGap(_ gap: Double) -> Double { gap < interval * 1.1 ? gap : interval / 2 }
+    let covered = sampled + extrapolatedGap(gapBefore) + extrapolatedGap((bounds.upperBound - last.time).inSeconds)
     return change * (covered / sampled / divisor)
   }
 
@@ -81,7 +81,7 @@ struct Window {
     return (slope, y.value / count - slope * x.value / count)
   }
 
-  func prediction(in seconds: Double) -> Double? {
+  func predictedValue(in seconds: Double) -> Double? {
     regression(around: evaluationTime).map { $0.slope * seconds + $0.intercept }
   }
 

@@ -3,7 +3,7 @@
 /// The Swift standard library has the first six as compiler intrinsics. The others are derived from
 /// them by identities that lose no precision near zero. Special cases follow IEEE 754 section
 /// 9.2.1.
-enum Elementary {
+enum ElementaryMath {
   static func exp(_ x: Double) -> Double { _exp(x) }
   static func log(_ x: Double) -> Double { _log(x) }
   static func log2(_ x: Double) -> Double { _log2(x) }
@@ -32,8 +32,8 @@ enum Elementary {
   }
 
   static func tan(_ x: Double) -> Double { sin(x) / cos(x) }
-  static func asin(_ x: Double) -> Double { atan2(x, cathetus(x)) }
-  static func acos(_ x: Double) -> Double { atan2(cathetus(x), x) }
+  static func asin(_ x: Double) -> Double { atan2(x, sqrtOneMinusSquare(x)) }
+  static func acos(_ x: Double) -> Double { atan2(sqrtOneMinusSquare(x), x) }
 
   /// Solves tan(angle) = x by Newton's method, which triples the correct digits in each iteration.
   static func atan(_ x: Double) -> Double {
@@ -71,7 +71,7 @@ enum Elementary {
   static func atanh(_ x: Double) -> Double { (logOfOnePlus(x) - logOfOnePlus(-x)) / 2 }
 
   /// Returns the third side of a right triangle whose hypotenuse is 1.
-  private static func cathetus(_ x: Double) -> Double { ((1 - x) * (1 + x)).squareRoot() }
+  private static func sqrtOneMinusSquare(_ x: Double) -> Double { ((1 - x) * (1 + x)).squareRoot() }
 
   /// The quotient cancels the error of rounding 1 + x.
   private static func logOfOnePlus(_ x: Double) -> Double {

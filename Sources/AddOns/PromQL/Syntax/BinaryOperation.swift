@@ -64,8 +64,8 @@ struct BinaryOperation: Sendable {
       case .multiply: left * right
       case .divide: left / right
       case .remainder: left.truncatingRemainder(dividingBy: right)
-      case .power: Elementary.pow(left, right)
-      case .atan2: Elementary.atan2(left, right)
+      case .power: ElementaryMath.pow(left, right)
+      case .atan2: ElementaryMath.atan2(left, right)
       }
     }
   }

@@ -1,7 +1,7 @@
 import Base
 
 /// Reads Prometheus' durations and times as milliseconds.
-public enum Milliseconds {
+public enum MillisecondConversion {
   /// The maximum of a Go duration: 292 years.
   private static let durationMax = Int64.max / 1_000_000
   private static let units: [(name: Substring, milliseconds: Int64)] = [
@@ -11,7 +11,7 @@ public enum Milliseconds {
 
   /// Parses `0`, or integers with units in descending order, such as `1h30m`. Returns nil for other
   /// strings.
-  public static func ofDuration(_ text: String) -> Int64? {
+  public static func parseDuration(_ text: String) -> Int64? {
     if text == "0" { return 0 }
     var (rest, smallerUnits, total) = (text[...], units[...], Int64(0))
     repeat {
@@ -39,7 +39,7 @@ public enum Milliseconds {
   }
 
   /// Rounds seconds to milliseconds. Returns nil outside of `QueryLimits.times`.
-  public static func ofSeconds(_ seconds: Double) -> Int64? {
+  public static func fromSeconds(_ seconds: Double) -> Int64? {
     Int64(exactly: (seconds * 1000).rounded()).flatMap { QueryLimits.times.contains($0) ? $0 : nil }
   }
 }

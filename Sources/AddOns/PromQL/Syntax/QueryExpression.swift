@@ -2,7 +2,7 @@
 indirect enum QueryExpression: Sendable {
   case number(Double)
   case text(String)
-  case selector([LabelMatcher], Timing)
+  case selector([LabelMatcher], TimeModifiers)
   case window(RangeVector)
   case negation(QueryExpression)
   case binary(BinaryOperation)
@@ -36,11 +36,11 @@ indirect enum QueryExpression: Sendable {
 }
 
 /// The modifiers `@` and `offset`, which shift the time at which samples are selected.
-struct Timing: Sendable {
-  var anchor: Anchor?
+struct TimeModifiers: Sendable {
+  var anchor: AtModifier?
   var offsetMilliseconds: Int64 = 0
 
-  enum Anchor {
+  enum AtModifier {
     case time(Int64)
     case start, end
   }
@@ -50,7 +50,7 @@ struct Timing: Sendable {
 struct RangeVector: Sendable {
   let origin: Origin
   let milliseconds: Int64
-  var timing = Timing()
+  var timing = TimeModifiers()
 
   enum Origin {
     case stored([LabelMatcher])

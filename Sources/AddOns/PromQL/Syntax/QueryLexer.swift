@@ -19,8 +19,8 @@ struct QueryLexer {
   mutating func next() -> QueryToken {
     skipSpaceAndComments()
     let start = offset
-    let kind = scan()
-    return QueryToken(kind: kind, text: scanned(since: start), offset: start)
+    let kind = scanToken()
+    return QueryToken(kind: kind, text: scannedText(since: start), offset: start)
   }
 
   private mutating func skipSpaceAndComments() {
@@ -31,27 +31,27 @@ struct QueryLexer {
     }
   }
 
-  private mutating func scan() -> QueryToken.Kind {
+  private mutating func scanToken() -> QueryToken.Kind {
     guard offset < text.count else {
       if isInBraces { return .invalid("unexpected end of input inside braces") }
       if openParentheses > 0 { return .invalid("unclosed left parenthesis") }
       return isInBrackets ? .invalid("unclosed left bracket") : .end
     }
     let first = text[offset]
-    if "\"'`".utf8.contains(first) { return string() }
+    if "\"'`".utf8.contains(first) { return scanString() }
     let isFraction = first == UInt8(ascii: ".") && text[(offset + 1)...].first?.isDigit == true
-    if first.isDigit || isFraction { return isInBraces ? sign() : numberOrDuration() }
+    if first.isDigit || isFraction { return isInBraces ? scanPunctuation() : scanNumberOrDuration() }
     let (start, allowsColons) = (offset, !isInBraces && !isInBrackets)
     skip { $0.isWordPart || (allowsColons && $0 == UInt8(ascii: ":")) }
-    return switch scanned(since: start).lowercased() {
-    case "": sign()
+    return switch scannedText(since: start).lowercased() {
+    case "": scanPunctuation()
     case "inf" where !isInBraces: .number(.infinity)
     case "nan" where !isInBraces: .number(.nan)
     default: .word
     }
   }
 
-  private mutating func string() -> QueryToken.Kind {
+  private mutating func scanString() -> QueryToken.Kind {
     var rest = text[offset...]
     do {
       let value = try QuotedString.read(from: &rest)
@@ -62,23 +62,23 @@ struct QueryLexer {
     }
   }
 
-  private mutating func numberOrDuration() -> QueryToken.Kind {
+  private mutating func scanNumberOrDuration() -> QueryToken.Kind {
     let start = offset
     skip { $0.isDigit || $0 == UInt8(ascii: ".") }
     _ = ["e+", "e-", "E+", "E-"].contains { consume($0) }
     skip { $0.isWordPart }
-    let word = scanned(since: start)
+    let word = scannedText(since: start)
     if word.hasPrefix("0"), let octal = Int64(word, radix: 8) { return .number(Double(octal)) }
     if let number = Double(word), number.isFinite { return .number(number) }
     if word.allSatisfy("0123456789.smhdwy".contains) { return .duration }
-    return .invalid("bad number or duration syntax: \(GoText.quoted(word))")
+    return .invalid("bad number or duration syntax: \(GoStringFormatting.quoted(word))")
   }
 
-  private mutating func sign() -> QueryToken.Kind {
+  private mutating func scanPunctuation() -> QueryToken.Kind {
     switch (isInBraces ? Self.signsInBraces : Self.signs).first(where: { consume($0) }) {
     case nil:
       let character = String(decoding: text[offset...].prefix(4), as: UTF8.self).prefix(1)
-      let shown = GoText.quoted(String(character)).dropFirst().dropLast()
+      let shown = GoStringFormatting.quoted(String(character)).dropFirst().dropLast()
       return .invalid("unexpected character\(isInBraces ? " inside braces" : ""): '\(shown)'")
     case "(": openParentheses += 1
     case ")" where openParentheses == 0: return .invalid("unexpected right parenthesis ')'")
@@ -101,7 +101,7 @@ struct QueryLexer {
     while offset < text.count, matches(text[offset]) { offset += 1 }
   }
 
-  private func scanned(since start: Int) -> String {
+  private func scannedText(since start: Int) -> String {
     String(decoding: text[start..<offset], as: UTF8.self)
   }
 }

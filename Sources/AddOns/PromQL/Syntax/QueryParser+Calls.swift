@@ -1,11 +1,11 @@
 import Base
 
 extension QueryParser {
-  mutating func call(_ name: QueryToken) throws(ParseError) -> Node {
-    let quoted = GoText.quoted(name.text)
-    let arguments = try arguments()
+  mutating func parseCall(_ name: QueryToken) throws(ParseError) -> Node {
+    let quoted = GoStringFormatting.quoted(name.text)
+    let arguments = try parseArguments()
     guard let function = Function.named[name.text] else {
-      throw failure("unknown function with name \(quoted)", at: name.offset)
+      throw makeError("unknown function with name \(quoted)", at: name.offset)
     }
     let counts = function.argumentCounts
     guard counts.contains(arguments.count) else {
@@ -13,7 +13,7 @@ extension QueryParser {
       let expected =
         least == most
         ? "\(least)" : arguments.count < least ? "at least \(least)" : "at most \(most)"
-      throw failure(
+      throw makeError(
         "expected \(expected) argument(s) in call to \(quoted), got \(arguments.count)",
         at: name.offset)
     }
@@ -21,19 +21,19 @@ extension QueryParser {
       let type = function.parameters[min(index, function.parameters.count - 1)]
       try check(argument, is: type, in: "call to function \(quoted)")
     }
-    return try node(.call(function, arguments.map(\.expression)), at: name.offset, over: arguments)
+    return try makeNode(.call(function, arguments.map(\.expression)), at: name.offset, over: arguments)
   }
 
-  mutating func aggregation(_ kind: Aggregation.Kind, at offset: Int) throws(ParseError) -> Node {
-    var grouping = try grouping(only: "by", allBut: "without")
-    let arguments = try arguments(in: "aggregation")
-    if grouping == nil { grouping = try self.grouping(only: "by", allBut: "without") }
+  mutating func parseAggregation(_ kind: Aggregation.Kind, at offset: Int) throws(ParseError) -> Node {
+    var grouping = try parseGrouping(only: "by", allBut: "without")
+    let arguments = try parseArguments(in: "aggregation")
+    if grouping == nil { grouping = try self.parseGrouping(only: "by", allBut: "without") }
     guard let vector = arguments.last else {
-      throw failure("no arguments for aggregate expression provided", at: offset)
+      throw makeError("no arguments for aggregate expression provided", at: offset)
     }
     let expected = kind.parameter == nil ? 1 : 2
     guard arguments.count == expected else {
-      throw failure(
+      throw makeError(
         "wrong number of arguments for aggregate expression provided, "
           + "expected \(expected), got \(arguments.count)", at: offset)
     }
@@ -41,21 +41,21 @@ extension QueryParser {
     if let type = kind.parameter { try check(arguments[0], is: type, in: "aggregation parameter") }
     let aggregation = Aggregation(
       kind: kind, grouping: grouping ?? .only([]), arguments: arguments.map(\.expression))
-    return try node(.aggregation(aggregation), at: offset, over: arguments)
+    return try makeNode(.aggregation(aggregation), at: offset, over: arguments)
   }
 
-  private mutating func arguments(in context: String? = nil) throws(ParseError) -> [Node] {
-    guard consume("(") else { throw unexpected(in: context) }
+  private mutating func parseArguments(in context: String? = nil) throws(ParseError) -> [Node] {
+    guard consume("(") else { throw unexpectedTokenError(in: context) }
     if consume(")") { return [] }
-    var arguments = [try expression()]
+    var arguments = [try parseExpression()]
     while token.text == "," {
       let comma = advance()
       guard token.text != ")" else {
-        throw failure("trailing commas not allowed in function call args", at: comma.offset)
+        throw makeError("trailing commas not allowed in function call args", at: comma.offset)
       }
-      arguments.append(try expression())
+      arguments.append(try parseExpression())
     }
-    guard consume(")") else { throw unexpected(in: context) }
+    guard consume(")") else { throw unexpectedTokenError(in: context) }
     return arguments
   }
 
@@ -64,7 +64,7 @@ extension QueryParser {
   {
     let type = node.expression.type
     guard type != expected else { return }
-    throw failure(
+    throw makeError(
       "expected type \(expected.rawValue) in \(context), got \(type.rawValue)", at: node.offset)
   }
 }

@@ -1,51 +1,51 @@
 import Base
 
 extension QueryParser {
-  mutating func binaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError) -> Node
+  mutating func parseBinaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError) -> Node
   {
     let offset = advance().offset
-    let modifiers = try modifiers()
+    let modifiers = try parseModifiers()
     // Only the power operator is right-associative.
-    let right = try expression(
+    let right = try parseExpression(
       precedence: min(kind.precedence + 1, BinaryOperation.Kind.powerPrecedence))
     let operation = BinaryOperation(
       kind: kind, modifiers: modifiers, left: left.expression, right: right.expression)
-    if let message = operation.modifierError { throw failure(message, at: offset) }
+    if let message = operation.modifierError { throw makeError(message, at: offset) }
     for side in [left, right] where ![.scalar, .vector].contains(side.expression.type) {
-      throw failure(
+      throw makeError(
         "binary expression must contain only scalar and instant vector types", at: side.offset)
     }
-    if let message = operation.matchingError { throw failure(message, at: left.offset) }
-    return try node(.binary(operation), at: left.offset, over: [left, right])
+    if let message = operation.matchingError { throw makeError(message, at: left.offset) }
+    return try makeNode(.binary(operation), at: left.offset, over: [left, right])
   }
 
-  private mutating func modifiers() throws(ParseError) -> BinaryOperation.Modifiers {
+  private mutating func parseModifiers() throws(ParseError) -> BinaryOperation.Modifiers {
     var modifiers = BinaryOperation.Modifiers(returnsBool: consume("bool"))
-    guard let matching = try grouping(only: "on", allBut: "ignoring") else { return modifiers }
+    guard let matching = try parseGrouping(only: "on", allBut: "ignoring") else { return modifiers }
     modifiers.matching = matching
     modifiers.cardinality =
       consume("group_left") ? .manyToOne : consume("group_right") ? .oneToMany : .oneToOne
     if modifiers.cardinality != .oneToOne, token.text == "(" {
-      modifiers.copiedLabels = try labelNames()
+      modifiers.copiedLabels = try parseLabelNames()
     }
     return modifiers
   }
 
   /// Reads one of two keywords and the list after it, if such a keyword is next.
-  mutating func grouping(only: String, allBut: String) throws(ParseError) -> Grouping? {
-    if consume(only) { return .only(Set(try labelNames())) }
-    return consume(allBut) ? .allBut(Set(try labelNames())) : nil
+  mutating func parseGrouping(only: String, allBut: String) throws(ParseError) -> Grouping? {
+    if consume(only) { return .only(Set(try parseLabelNames())) }
+    return consume(allBut) ? .allBut(Set(try parseLabelNames())) : nil
   }
 
-  private mutating func labelNames() throws(ParseError) -> [String] {
+  private mutating func parseLabelNames() throws(ParseError) -> [String] {
     let context = "grouping opts"
     try expect("(", in: context)
     var names: [String] = []
     while !consume(")") {
-      guard let name = labelName() else { throw unexpected(in: context, expected: "label") }
+      guard let name = parseLabelName() else { throw unexpectedTokenError(in: context, expected: "label") }
       names.append(name)
       guard consume(",") || token.text == ")" else {
-        throw unexpected(in: context, expected: #""," or ")""#)
+        throw unexpectedTokenError(in: context, expected: #""," or ")""#)
       }
     }
     return names
@@ -64,7 +64,7 @@ extension BinaryOperation {
     guard case .only(let names) = modifiers.matching,
       let name = modifiers.copiedLabels.first(where: names.contains)
     else { return nil }
-    return "label \(GoText.quoted(name)) must not occur in ON and GROUP clause at once"
+    return "label \(GoStringFormatting.quoted(name)) must not occur in ON and GROUP clause at once"
   }
 
   fileprivate var matchingError: String? {
@@ -74,7 +74,7 @@ extension BinaryOperation {
       if hasScalar, !names.isEmpty { return "vector matching only allowed between instant vectors" }
     }
     guard case .set(let set) = kind else { return nil }
-    let name = GoText.quoted(set.rawValue)
+    let name = GoStringFormatting.quoted(set.rawValue)
     if hasScalar { return "set operator \(name) not allowed in binary scalar expression" }
     return modifiers.cardinality == .oneToOne ? nil : "no grouping allowed for \(name) operation"
   }

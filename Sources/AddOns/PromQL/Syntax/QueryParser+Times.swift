@@ -5,11 +5,11 @@ extension QueryParser {
   /// The step of a subquery that specifies none, which is the default rule interval of Prometheus.
   private static let subqueryStepMilliseconds: Int64 = 60_000
 
-  mutating func modified(_ operand: Node) throws(ParseError) -> Node {
+  mutating func parsePostfixModifiers(_ operand: Node) throws(ParseError) -> Node {
     var node = operand
     while true {
       switch token.spelling {
-      case "[": node = try brackets(after: node)
+      case "[": node = try parseRangeOrSubquery(after: node)
       case "offset", "@": node.expression = try applyTimeModifier(node)
       default: return node
       }
@@ -17,54 +17,54 @@ extension QueryParser {
   }
 
   /// Reads a positive duration, or a number of seconds, as milliseconds.
-  mutating func duration(in context: String) throws(ParseError) -> Int64 {
+  mutating func parseDuration(in context: String) throws(ParseError) -> Int64 {
     let milliseconds: Int64?
     if case .number(let seconds) = token.kind {
-      milliseconds = Milliseconds.ofSeconds(seconds)
+      milliseconds = MillisecondConversion.fromSeconds(seconds)
     } else {
-      guard token.kind == .duration else { throw unexpected(in: context, expected: "duration") }
-      milliseconds = Milliseconds.ofDuration(token.text)
+      guard token.kind == .duration else { throw unexpectedTokenError(in: context, expected: "duration") }
+      milliseconds = MillisecondConversion.parseDuration(token.text)
     }
     guard let milliseconds else {
-      throw failure("not a valid duration string: \(GoText.quoted(token.text))", at: token.offset)
+      throw makeError("not a valid duration string: \(GoStringFormatting.quoted(token.text))", at: token.offset)
     }
     guard milliseconds > 0 else {
-      throw failure("duration must be greater than 0", at: token.offset)
+      throw makeError("duration must be greater than 0", at: token.offset)
     }
     advance()
     return milliseconds
   }
 
-  private mutating func brackets(after inner: Node) throws(ParseError) -> Node {
+  private mutating func parseRangeOrSubquery(after inner: Node) throws(ParseError) -> Node {
     let bracket = advance()
-    let milliseconds = try duration(in: "subquery or range")
-    let origin = consume(":") ? try subquery(of: inner) : try range(of: inner, at: bracket.offset)
+    let milliseconds = try parseDuration(in: "subquery or range")
+    let origin = consume(":") ? try parseSubquery(of: inner) : try parseRange(of: inner, at: bracket.offset)
     let range = RangeVector(origin: origin, milliseconds: milliseconds)
-    return try node(.window(range), at: inner.offset, over: [inner])
+    return try makeNode(.window(range), at: inner.offset, over: [inner])
   }
 
-  private mutating func subquery(of inner: Node) throws(ParseError) -> RangeVector.Origin {
+  private mutating func parseSubquery(of inner: Node) throws(ParseError) -> RangeVector.Origin {
     let context = "subquery selector"
-    let step = token.text == "]" ? Self.subqueryStepMilliseconds : try duration(in: context)
+    let step = token.text == "]" ? Self.subqueryStepMilliseconds : try parseDuration(in: context)
     try expect("]", in: context)
     let type = inner.expression.type
     guard type == .vector else {
-      throw failure(
+      throw makeError(
         "subquery is only allowed on instant vector, got \(type) instead", at: inner.offset)
     }
     return .subquery(inner.expression, stepMilliseconds: step)
   }
 
-  private mutating func range(of inner: Node, at offset: Int) throws(ParseError)
+  private mutating func parseRange(of inner: Node, at offset: Int) throws(ParseError)
     -> RangeVector.Origin
   {
-    guard consume("]") else { throw unexpected(in: "subquery or range", expected: #"":" or "]""#) }
+    guard consume("]") else { throw unexpectedTokenError(in: "subquery or range", expected: #"":" or "]""#) }
     guard case .selector(let matchers, let timing) = inner.expression, !inner.isInParentheses else {
-      throw failure("ranges only allowed for vector selectors", at: offset)
+      throw makeError("ranges only allowed for vector selectors", at: offset)
     }
     guard timing.offsetMilliseconds == 0, timing.anchor == nil else {
       let modifier = timing.offsetMilliseconds == 0 ? "@" : "offset"
-      throw failure("no \(modifier) modifiers allowed before range", at: offset)
+      throw makeError("no \(modifier) modifiers allowed before range", at: offset)
     }
     return .stored(matchers)
   }
@@ -75,7 +75,7 @@ extension QueryParser {
       return .selector(matchers, timing)
     }
     guard !node.isInParentheses, case .window(var range) = node.expression else {
-      throw failure(
+      throw makeError(
         "\(token.spelling) modifier must be preceded by an instant vector selector "
           + "or range vector selector or a subquery", at: node.offset)
     }
@@ -83,37 +83,37 @@ extension QueryParser {
     return .window(range)
   }
 
-  private mutating func readModifier(into timing: inout Timing, at offset: Int) throws(ParseError) {
+  private mutating func readModifier(into timing: inout TimeModifiers, at offset: Int) throws(ParseError) {
     if advance().text == "@" {
       guard timing.anchor == nil else {
-        throw failure("@ <timestamp> may not be set multiple times", at: offset)
+        throw makeError("@ <timestamp> may not be set multiple times", at: offset)
       }
-      timing.anchor = try anchor(at: offset)
+      timing.anchor = try parseAtModifier(at: offset)
     } else {
       guard timing.offsetMilliseconds == 0 else {
-        throw failure("offset may not be set multiple times", at: offset)
+        throw makeError("offset may not be set multiple times", at: offset)
       }
-      timing.offsetMilliseconds = try sign() * duration(in: "offset")
+      timing.offsetMilliseconds = try parseSign() * parseDuration(in: "offset")
     }
   }
 
-  private mutating func anchor(at offset: Int) throws(ParseError) -> Timing.Anchor {
-    for (name, anchor) in [("start", Timing.Anchor.start), ("end", .end)] where consume(name) {
-      guard consume("("), consume(")") else { throw unexpected(in: "@", expected: "timestamp") }
+  private mutating func parseAtModifier(at offset: Int) throws(ParseError) -> TimeModifiers.AtModifier {
+    for (name, anchor) in [("start", TimeModifiers.AtModifier.start), ("end", .end)] where consume(name) {
+      guard consume("("), consume(")") else { throw unexpectedTokenError(in: "@", expected: "timestamp") }
       return anchor
     }
-    let sign = sign()
+    let sign = parseSign()
     guard case .number(let seconds) = token.kind else {
-      throw unexpected(in: "@", expected: "timestamp")
+      throw unexpectedTokenError(in: "@", expected: "timestamp")
     }
-    guard let time = Milliseconds.ofSeconds(seconds) else {
-      throw failure("timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
+    guard let time = MillisecondConversion.fromSeconds(seconds) else {
+      throw makeError("timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
     }
     advance()
     return .time(sign * time)
   }
 
-  private mutating func sign() -> Int64 {
+  private mutating func parseSign() -> Int64 {
     !consume("+") && consume("-") ? -1 : 1
   }
 }

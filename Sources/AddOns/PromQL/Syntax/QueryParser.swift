@@ -22,69 +22,69 @@ struct QueryParser {
     lexer = QueryLexer(text)
     token = lexer.next()
     guard text.utf8.count <= QueryLimits.textBytesMax else {
-      throw failure("query is longer than \(QueryLimits.textBytesMax) bytes", at: 0)
+      throw makeError("query is longer than \(QueryLimits.textBytesMax) bytes", at: 0)
     }
   }
 
   mutating func parseQuery() throws(ParseError) -> QueryExpression {
-    guard token.kind != .end else { throw failure("no expression found in input", at: 0) }
-    let root = try expression()
-    guard token.kind == .end else { throw unexpected() }
+    guard token.kind != .end else { throw makeError("no expression found in input", at: 0) }
+    let root = try parseExpression()
+    guard token.kind == .end else { throw unexpectedTokenError() }
     return root.expression
   }
 
   mutating func parseSelector() throws(ParseError) -> [LabelMatcher] {
-    guard token.kind == .word || token.text == "{" else { throw unexpected() }
-    let matchers = try matchers(name: token.kind == .word ? advance() : nil)
-    guard token.kind == .end else { throw unexpected() }
+    guard token.kind == .word || token.text == "{" else { throw unexpectedTokenError() }
+    let matchers = try parseMatchers(name: token.kind == .word ? advance() : nil)
+    guard token.kind == .end else { throw unexpectedTokenError() }
     return matchers
   }
 
   /// Reads operands and the operators between them that have at least this precedence.
-  mutating func expression(precedence least: Int = 0) throws(ParseError) -> Node {
+  mutating func parseExpression(precedence least: Int = 0) throws(ParseError) -> Node {
     nesting += 1
     defer { nesting -= 1 }
     try check(depth: nesting)
-    var left = try signedOperand()
+    var left = try parseSignedOperand()
     while let kind = BinaryOperation.Kind(token.spelling), kind.precedence >= least {
-      left = try binaryOperation(kind, left: left)
+      left = try parseBinaryOperation(kind, left: left)
     }
     return left
   }
 
-  private mutating func signedOperand() throws(ParseError) -> Node {
-    guard token.text == "-" || token.text == "+" else { return try modified(try operand()) }
+  private mutating func parseSignedOperand() throws(ParseError) -> Node {
+    guard token.text == "-" || token.text == "+" else { return try parsePostfixModifiers(try parseOperand()) }
     let sign = advance()
-    let operand = try expression(precedence: BinaryOperation.Kind.powerPrecedence)
+    let operand = try parseExpression(precedence: BinaryOperation.Kind.powerPrecedence)
     let type = operand.expression.type
     guard type == .scalar || type == .vector else {
-      throw failure(
+      throw makeError(
         "unary expression only allowed on expressions of type scalar or instant vector, "
           + "got \"\(type.rawValue)\"", at: sign.offset)
     }
     let signed = sign.text == "-" ? .negation(operand.expression) : operand.expression
-    return try node(signed, at: sign.offset, over: [operand])
+    return try makeNode(signed, at: sign.offset, over: [operand])
   }
 
-  private mutating func operand() throws(ParseError) -> Node {
+  private mutating func parseOperand() throws(ParseError) -> Node {
     let offset = token.offset
     switch token.kind {
     case .number(let number): return Node(expression: .number(number), offset: advance().offset)
     case .string(let text): return Node(expression: .text(text), offset: advance().offset)
     case .duration:
-      return Node(expression: .number(try duration(in: "expression").inSeconds), offset: offset)
+      return Node(expression: .number(try parseDuration(in: "expression").inSeconds), offset: offset)
     case .word:
       let name = advance()
       if let kind = Aggregation.Kind(rawValue: name.spelling),
         ["(", "by", "without"].contains(token.spelling)
       {
-        return try aggregation(kind, at: offset)
+        return try parseAggregation(kind, at: offset)
       }
-      return token.text == "(" ? try call(name) : try selector(name: name, at: offset)
+      return token.text == "(" ? try parseCall(name) : try parseVectorSelector(name: name, at: offset)
     case .sign, .end, .invalid:
-      if token.text == "{" { return try selector(name: nil, at: offset) }
+      if token.text == "{" { return try parseVectorSelector(name: nil, at: offset) }
       try expect("(")
-      var inner = try expression()
+      var inner = try parseExpression()
       try expect(")")
       (inner.offset, inner.isInParentheses) = (offset, true)
       return inner
@@ -93,7 +93,7 @@ struct QueryParser {
 
   /// Creates a node and limits the tree's depth, which a chain of operators increases without
   /// nesting.
-  func node(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
+  func makeNode(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
     -> Node
   {
     let depth = 1 + (children.map(\.depth).max() ?? 0)
@@ -103,7 +103,7 @@ struct QueryParser {
 
   private func check(depth: Int) throws(ParseError) {
     guard depth > QueryLimits.depthMax else { return }
-    throw failure(
+    throw makeError(
       "expression is nested more than \(QueryLimits.depthMax) levels deep", at: token.offset)
   }
 
@@ -125,18 +125,18 @@ struct QueryParser {
 
   mutating func expect(_ sign: String, in context: String? = nil) throws(ParseError) {
     guard !consume(sign) else { return }
-    throw unexpected(in: context, expected: context == nil ? nil : GoText.quoted(sign))
+    throw unexpectedTokenError(in: context, expected: context == nil ? nil : GoStringFormatting.quoted(sign))
   }
 
-  func unexpected(in context: String? = nil, expected: String? = nil) -> ParseError {
-    if case .invalid(let reason) = token.kind { return failure(reason, at: token.offset) }
+  func unexpectedTokenError(in context: String? = nil, expected: String? = nil) -> ParseError {
+    if case .invalid(let reason) = token.kind { return makeError(reason, at: token.offset) }
     var message = "unexpected \(token)"
     if let context { message += " in \(context)" }
     if let expected { message += ", expected \(expected)" }
-    return failure(message, at: token.offset)
+    return makeError(message, at: token.offset)
   }
 
-  func failure(_ message: String, at offset: Int) -> ParseError {
+  func makeError(_ message: String, at offset: Int) -> ParseError {
     ParseError(message, at: offset, in: lexer.text)
   }
 }

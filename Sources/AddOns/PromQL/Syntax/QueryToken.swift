@@ -24,7 +24,7 @@ struct QueryToken: CustomStringConvertible {
 
   /// Names the token as Prometheus' messages do.
   var description: String {
-    let quoted = GoText.quoted(String(text.prefix(10))) + (text.count > 10 ? "..." : "")
+    let quoted = GoStringFormatting.quoted(String(text.prefix(10))) + (text.count > 10 ? "..." : "")
     if BinaryOperation.Kind(spelling) != nil || ["=~", "!~", "@"].contains(text) {
       return "<op:\(text)>"
     }
@@ -32,7 +32,7 @@ struct QueryToken: CustomStringConvertible {
     case .end: "end of input"
     case .word where Self.keywords.contains(spelling): "<\(text)>"
     case .word where Aggregation.Kind(rawValue: spelling) != nil: "<aggr:\(text)>"
-    case .word: (text.contains(":") ? "metric identifier " : "identifier ") + GoText.quoted(text)
+    case .word: (text.contains(":") ? "metric identifier " : "identifier ") + GoStringFormatting.quoted(text)
     case .number: "number \(quoted)"
     case .duration: "duration \(quoted)"
     case .string: "string \(quoted)"

@@ -1,27 +1,27 @@
 import Base
 
 /// One directive of Go's `fmt.Sprintf`, such as `%-8.2f`. As in Go, errors appear in the output.
-struct GoFormat {
+struct GoFormatDirective {
   private let flags: Substring
   private let width: Int
   private let precision: Int?
   private let verb: Character
 
-  static func text(_ format: String, _ arguments: ArraySlice<TemplateValue>) -> String {
+  static func sprintf(_ format: String, _ arguments: ArraySlice<TemplateValue>) -> String {
     var (result, rest, unused) = ("", format[...], arguments)
     while let character = rest.popFirst() {
       guard character == "%" else {
         result.append(character)
         continue
       }
-      result += GoFormat(consuming: &rest)?.text(consuming: &unused) ?? "%!(NOVERB)"
+      result += GoFormatDirective(consuming: &rest)?.format(consuming: &unused) ?? "%!(NOVERB)"
     }
     guard !unused.isEmpty else { return result }
     return result + "%!(EXTRA \(unused.map { "\($0.typeName)=\($0)" }.joined(separator: ", ")))"
   }
 
   /// Joins values as `fmt.Sprint` does, with a space between two values if neither is a string.
-  static func joined(_ values: [TemplateValue]) -> String {
+  static func sprint(_ values: [TemplateValue]) -> String {
     zip([.text("")] + values, values).map { before, value in
       before.isText || value.isText ? "\(value)" : " \(value)"
     }.joined()
@@ -41,27 +41,27 @@ struct GoFormat {
     self.verb = verb
   }
 
-  private func text(consuming arguments: inout ArraySlice<TemplateValue>) -> String {
+  private func format(consuming arguments: inout ArraySlice<TemplateValue>) -> String {
     if verb == "%" { return "%" }
     guard let value = arguments.popFirst() else { return "%!\(verb)(MISSING)" }
-    return unpadded(value).map(padded) ?? "%!\(verb)(\(value.typeName)=\(value))"
+    return formatWithoutPadding(value).map(padded) ?? "%!\(verb)(\(value.typeName)=\(value))"
   }
 
-  private func unpadded(_ value: TemplateValue) -> String? {
+  private func formatWithoutPadding(_ value: TemplateValue) -> String? {
     switch (verb, value) {
-    case ("f", .number(let number)): signed(GoFloat.fixed(number, precision: precision ?? 6))
-    case ("e", .number(let number)): signed(GoFloat.scientific(number, precision: precision ?? 6))
-    case ("g", .number(let number)): signed(GoFloat.general(number, precision: precision))
+    case ("f", .number(let number)): applyingSignFlags(GoFloat.fixed(number, precision: precision ?? 6))
+    case ("e", .number(let number)): applyingSignFlags(GoFloat.scientific(number, precision: precision ?? 6))
+    case ("g", .number(let number)): applyingSignFlags(GoFloat.general(number, precision: precision))
     case ("v", .number(let number)): GoFloat.general(number, precision: precision)
-    case ("d", .integer): signed(value.description)
+    case ("d", .integer): applyingSignFlags(value.description)
     case ("s", .text(let text)): String(text.prefix(precision ?? .max))
-    case ("q", .text(let text)): GoText.quoted(text)
+    case ("q", .text(let text)): GoStringFormatting.quoted(text)
     case ("v", _), ("s", .labels), ("t", .bool): value.description
     default: nil
     }
   }
 
-  private func signed(_ number: String) -> String {
+  private func applyingSignFlags(_ number: String) -> String {
     guard !number.hasPrefix("-"), !number.hasPrefix("+") else { return number }
     return (flags.contains("+") ? "+" : flags.contains(" ") ? " " : "") + number
   }

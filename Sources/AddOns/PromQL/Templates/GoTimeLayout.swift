@@ -9,8 +9,8 @@ enum GoTimeLayout {
   private static let days = "Thursday Friday Saturday Sunday Monday Tuesday Wednesday"
     .split(byte: " ")
 
-  static func text(_ time: WallTime, layout: String) -> String {
-    let elements = elements(of: time)
+  static func format(_ time: WallTime, layout: String) -> String {
+    let elements = layoutElementValues(of: time)
     var (result, rest): ([UInt8], _) = ([], Array(layout.utf8)[...])
     while !rest.isEmpty {
       if let (element, value) = elements.first(where: { rest.starts(with: $0.key.utf8) }) {
@@ -24,7 +24,7 @@ enum GoTimeLayout {
   }
 
   /// Returns the value of each element. An element comes before those that are its prefixes.
-  private static func elements(of time: WallTime) -> KeyValuePairs<String, String> {
+  private static func layoutElementValues(of time: WallTime) -> KeyValuePairs<String, String> {
     func padded(_ number: Int, to digits: Int = 2) -> String {
       String("00\(number)".suffix(digits))
     }

@@ -1,25 +1,25 @@
 import Base
 
 /// Formats numbers as the `humanize...` functions of Prometheus templates do.
-enum Humanize {
-  static func decimal(_ number: Double) -> String {
-    guard number.magnitude < 1, number != 0 else { return scaled(number, by: 1000, mark: "") }
+enum HumanizeFormatter {
+  static func formatWithSIPrefix(_ number: Double) -> String {
+    guard number.magnitude < 1, number != 0 else { return formatScaled(number, by: 1000, mark: "") }
     var (value, prefix) = (number, "")
     for smaller in "munpfazy" where value.magnitude < 1 {
       (value, prefix) = (value * 1000, String(smaller))
     }
-    return short(value) + prefix
+    return formatFourSignificantDigits(value) + prefix
   }
 
-  static func binary(_ number: Double) -> String { scaled(number, by: 1024, mark: "i") }
+  static func formatWithBinaryPrefix(_ number: Double) -> String { formatScaled(number, by: 1024, mark: "i") }
 
-  static func percentage(_ ratio: Double) -> String { short(ratio * 100) + "%" }
+  static func percentage(_ ratio: Double) -> String { formatFourSignificantDigits(ratio * 100) + "%" }
 
   static func duration(_ seconds: Double) -> String {
     guard let totalSeconds = Int(exactly: seconds.magnitude.rounded(.down)) else {
-      return short(seconds)
+      return formatFourSignificantDigits(seconds)
     }
-    guard totalSeconds >= 60 else { return decimal(seconds) + "s" }
+    guard totalSeconds >= 60 else { return formatWithSIPrefix(seconds) + "s" }
     let counts = [
       totalSeconds / 86_400, totalSeconds / 3600 % 24, totalSeconds / 60 % 60, totalSeconds % 60,
     ]
@@ -29,7 +29,7 @@ enum Humanize {
 
   static func timestamp(_ seconds: Double) -> String {
     guard let nanoseconds = Int64(exactly: (seconds * 1e9).rounded(.towardZero)) else {
-      return short(seconds)
+      return formatFourSignificantDigits(seconds)
     }
     var text = CivilTime(WallTime(milliseconds: nanoseconds / 1_000_000)).description.dropLast()
     while text.last == "0" { text.removeLast() }
@@ -37,13 +37,13 @@ enum Humanize {
     return String(text.map { $0 == "T" ? " " : $0 }) + " +0000 UTC"
   }
 
-  private static func scaled(_ number: Double, by base: Double, mark: String) -> String {
+  private static func formatScaled(_ number: Double, by base: Double, mark: String) -> String {
     var (value, prefix) = (number, "")
     for larger in "kMGTPEZY" where value.isFinite && value.magnitude >= base {
       (value, prefix) = (value / base, String(larger) + mark)
     }
-    return short(value) + prefix
+    return formatFourSignificantDigits(value) + prefix
   }
 
-  private static func short(_ number: Double) -> String { GoFloat.general(number, precision: 4) }
+  private static func formatFourSignificantDigits(_ number: Double) -> String { GoFloat.general(number, precision: 4) }
 }

@@ -21,7 +21,7 @@ extension Template {
       throw TemplateError.undefinedFunction("query")
     }
     expansion.entities = ["<", ">", "\"", "'", "&"].map { (escape($0), $0) }
-    try expansion.run(nodes, dot: .record(data))
+    try expansion.execute(nodes, dot: .record(data))
     return expansion.output
   }
 }
@@ -29,7 +29,7 @@ extension Template {
 extension TemplateValue {
   /// Calls a method of Alertmanager's lists of alerts, labels and pairs. Returns nil for other
   /// names.
-  func method(_ name: String) throws(TemplateError) -> TemplateValue? {
+  func callMethod(_ name: String) throws(TemplateError) -> TemplateValue? {
     switch (self, name) {
     case (.list(let alerts), "Firing"), (.list(let alerts), "Resolved"):
       return .list(alerts.filter { (try? $0.field("Status")) == .text(name.lowercased()) })
@@ -43,7 +43,7 @@ extension TemplateValue {
         + labels.pairs.filter { $0.name != "alertname" }
       let pairs = TemplateValue.list(
         sorted.map { .record(["Name": .text($0.name), "Value": .text($0.value)]) })
-      return try pairs.method(name) ?? pairs
+      return try pairs.callMethod(name) ?? pairs
     case (.text, "UTC"), (.text, "Local"): return self
     default: return nil
     }

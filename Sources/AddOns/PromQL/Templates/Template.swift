@@ -11,10 +11,10 @@ public struct Template: Sendable {
   enum Node: Sendable {
     case text(String)
     case action(Pipeline)
-    case control(Control, Pipeline, body: [Node], otherwise: [Node])
+    case control(ControlKeyword, Pipeline, body: [Node], otherwise: [Node])
   }
 
-  enum Control: String { case `if`, with, range }
+  enum ControlKeyword: String { case `if`, with, range }
 
   /// A term, and the variables that get its value: `$a := ...`.
   struct Pipeline: Sendable {
@@ -43,7 +43,7 @@ public struct Template: Sendable {
 
   public init(_ text: String) throws(TemplateError) {
     var lexer = TemplateLexer(text)
-    var parser = TemplateParser(try lexer.tokens())
+    var parser = TemplateParser(try lexer.tokenize())
     nodes = try parser.parse()
   }
 
@@ -58,7 +58,7 @@ public struct Template: Sendable {
     var expansion = TemplateExpansion(fields: fields) { _ in
       throw TemplateError.undefinedFunction("query")
     }
-    try expansion.run(nodes, dot: .json(object))
+    try expansion.execute(nodes, dot: .json(object))
     return expansion.output
   }
 
@@ -75,7 +75,7 @@ public struct Template: Sendable {
     ]
     var expansion = TemplateExpansion(fields: fields, query: query)
     do {
-      try expansion.run(nodes, dot: .record(fields))
+      try expansion.execute(nodes, dot: .record(fields))
       return expansion.output
     } catch {
       return "<error expanding template: \(error)>"

@@ -18,7 +18,7 @@ struct TemplateExpansion {
     }
   }
 
-  mutating func run(_ nodes: [Template.Node], dot: TemplateValue) throws {
+  mutating func execute(_ nodes: [Template.Node], dot: TemplateValue) throws {
     for node in nodes {
       switch node {
       case .text(let text): output += text
@@ -29,28 +29,28 @@ struct TemplateExpansion {
       case .control(let kind, let head, let body, let otherwise):
         let value = try evaluate(head.term, dot: dot)
         if !value.isTrue {
-          try run(otherwise, dot: dot, binding: head, to: [value])
+          try execute(otherwise, dot: dot, binding: head, to: [value])
         } else if kind == .range {
           for (key, element) in try value.elements() {
-            try run(body, dot: element, binding: head, to: [key, element])
+            try execute(body, dot: element, binding: head, to: [key, element])
           }
         } else {
-          try run(body, dot: kind == .with ? value : dot, binding: head, to: [value])
+          try execute(body, dot: kind == .with ? value : dot, binding: head, to: [value])
         }
       }
-      try step(producing: output)
+      try checkLimits(producing: output)
     }
   }
 
   /// Runs the body of a control structure. Variables that are declared in it go out of scope at its
   /// end.
-  private mutating func run(
+  private mutating func execute(
     _ nodes: [Template.Node], dot: TemplateValue, binding head: Template.Pipeline,
     to values: [TemplateValue]
   ) throws {
     let outerCount = variables.count
     bind(head, to: values)
-    try run(nodes, dot: dot)
+    try execute(nodes, dot: dot)
     variables.removeSubrange(outerCount...)
   }
 
@@ -82,7 +82,7 @@ struct TemplateExpansion {
         throw TemplateError.argumentCount(function: name, got: terms.count)
       }
       let result = try call(function, terms, dot: dot)
-      if case .text(let text) = result { try step(producing: text) }
+      if case .text(let text) = result { try checkLimits(producing: text) }
       return result
     }
   }
@@ -96,7 +96,7 @@ struct TemplateExpansion {
     case .plain(let body): return try body(try terms.map { try evaluate($0, dot: dot) })
     case .externalURL: return try evaluate(.variable("$externalURL"), dot: dot)
     case .urlQuery:
-      let text = GoFormat.joined(try terms.map { try evaluate($0, dot: dot) })
+      let text = GoFormatDirective.sprint(try terms.map { try evaluate($0, dot: dot) })
       let original = entities.reduce(text) { $0.replacing(bytes: $1.entity, with: $1.character) }
       return .text(TemplateFunction.queryEscaped(original))
     case .query:
@@ -111,7 +111,7 @@ struct TemplateExpansion {
     }
   }
 
-  private mutating func step(producing text: String) throws(TemplateError) {
+  private mutating func checkLimits(producing text: String) throws(TemplateError) {
     stepsLeft -= 1
     guard stepsLeft > 0, text.utf8.count <= TemplateError.bytesMax else { throw .tooLarge }
   }

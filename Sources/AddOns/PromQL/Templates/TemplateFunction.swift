@@ -5,11 +5,11 @@ import Regex
 /// A function that templates may call.
 struct TemplateFunction: Sendable {
   let argumentCounts: ClosedRange<Int>
-  let body: Body
+  let body: Implementation
 
   typealias Plain = @Sendable ([TemplateValue]) throws -> TemplateValue
 
-  enum Body {
+  enum Implementation {
     case plain(Plain)
     case query, externalURL, urlQuery
     /// Returns the first argument with this truth value, or else the last. Later arguments are not
@@ -46,12 +46,12 @@ struct TemplateFunction: Sendable {
       .integer($0[0].isText ? "\($0[0])".utf8.count : try $0[0].elements().count)
     },
     "index": withArguments(2) { try $0[0].element(at: $0[1]) },
-    "print": withArguments(atLeast: 0) { .text(GoFormat.joined($0)) },
+    "print": withArguments(atLeast: 0) { .text(GoFormatDirective.sprint($0)) },
     "println": withArguments(atLeast: 0) {
       .text($0.map(\.description).joined(separator: " ") + "\n")
     },
     "printf": withArguments(atLeast: 1) {
-      .text(GoFormat.text(try $0[0].asText(), $0.dropFirst()))
+      .text(GoFormatDirective.sprintf(try $0[0].asText(), $0.dropFirst()))
     },
     "urlquery": TemplateFunction(argumentCounts: 0...argumentsMax, body: .urlQuery),
   ]
@@ -62,40 +62,40 @@ struct TemplateFunction: Sendable {
     "label": withArguments(2) { try $0[1].field("Labels").element(at: $0[0]) },
     "value": withArguments(1) { try $0[0].field("Value") },
     "sortByLabel": withArguments(2) { try sorted($0[1], byLabel: $0[0]) },
-    "humanize": ofNumber(Humanize.decimal),
-    "humanize1024": ofNumber(Humanize.binary),
-    "humanizeDuration": ofNumber(Humanize.duration),
-    "humanizePercentage": ofNumber(Humanize.percentage),
-    "humanizeTimestamp": ofNumber(Humanize.timestamp),
-    "parseDuration": withArguments(1) { try seconds(of: $0[0].asText()) },
-    "toUpper": ofText { $0.uppercased() },
-    "toLower": ofText { $0.lowercased() },
-    "title": ofText(titled),
-    "safeHtml": ofText { $0 },
-    "stripPort": ofText { try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0) },
-    "stripDomain": ofText(withoutDomain),
+    "humanize": withNumberArgument(HumanizeFormatter.formatWithSIPrefix),
+    "humanize1024": withNumberArgument(HumanizeFormatter.formatWithBinaryPrefix),
+    "humanizeDuration": withNumberArgument(HumanizeFormatter.duration),
+    "humanizePercentage": withNumberArgument(HumanizeFormatter.percentage),
+    "humanizeTimestamp": withNumberArgument(HumanizeFormatter.timestamp),
+    "parseDuration": withArguments(1) { try durationSeconds(of: $0[0].asText()) },
+    "toUpper": withStringArgument { $0.uppercased() },
+    "toLower": withStringArgument { $0.lowercased() },
+    "title": withStringArgument(titleCased),
+    "safeHtml": withStringArgument { $0 },
+    "stripPort": withStringArgument { try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0) },
+    "stripDomain": withStringArgument(withoutDomain),
     "match": withArguments(2) {
       .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText())))
     },
     "reReplaceAll": withArguments(3) {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
     },
-    "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
-    "tableLink": ofText(Template.tableLink),
+    "graphLink": withStringArgument { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
+    "tableLink": withStringArgument(Template.tableLink),
     "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
 
   private static let ofAlertmanager: [String: TemplateFunction] = [
     "date": date,
     "stringSlice": withArguments(atLeast: 0) { .list(try $0.map { .text(try $0.asText()) }) },
-    "trimSpace": ofText { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
+    "trimSpace": withStringArgument { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
   ]
 
   private static let date = withArguments(2) {
     guard let time = WallTime(rfc3339: try $0[1].asText()) else {
       throw TemplateError.wrongType(expected: "time", got: $0[1].typeName)
     }
-    return .text(GoTimeLayout.text(time, layout: try $0[0].asText()))
+    return .text(GoTimeLayout.format(time, layout: try $0[0].asText()))
   }
 
   private static let ofDocker: [String: TemplateFunction] = [
@@ -111,8 +111,8 @@ struct TemplateFunction: Sendable {
         separator: $0[1].asText(), omittingEmptySubsequences: false)
       return .list(parts.map { .text(String($0)) })
     },
-    "upper": ofText { $0.uppercased() },
-    "lower": ofText { $0.lowercased() },
+    "upper": withStringArgument { $0.uppercased() },
+    "lower": withStringArgument { $0.lowercased() },
   ]
 
   private static func withArguments(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
@@ -124,11 +124,11 @@ struct TemplateFunction: Sendable {
     TemplateFunction(argumentCounts: count...argumentsMax, body: .plain(body))
   }
 
-  private static func ofNumber(_ body: @escaping @Sendable (Double) -> String) -> TemplateFunction {
+  private static func withNumberArgument(_ body: @escaping @Sendable (Double) -> String) -> TemplateFunction {
     withArguments(1) { .text(body(try $0[0].asNumber())) }
   }
 
-  private static func ofText(_ body: @escaping @Sendable (String) throws -> String)
+  private static func withStringArgument(_ body: @escaping @Sendable (String) throws -> String)
     -> TemplateFunction
   {
     withArguments(1) { .text(try body($0[0].asText())) }
@@ -143,14 +143,14 @@ struct TemplateFunction: Sendable {
     return .list(keyed.sorted { $0.key < $1.key }.map(\.sample))
   }
 
-  private static func seconds(of text: String) throws(TemplateError) -> TemplateValue {
-    guard let milliseconds = Milliseconds.ofDuration(text) else {
-      throw .wrongType(expected: "duration", got: GoText.quoted(text))
+  private static func durationSeconds(of text: String) throws(TemplateError) -> TemplateValue {
+    guard let milliseconds = MillisecondConversion.parseDuration(text) else {
+      throw .wrongType(expected: "duration", got: GoStringFormatting.quoted(text))
     }
     return .number(Double(milliseconds) / 1000)
   }
 
-  private static func titled(_ text: String) -> String {
+  private static func titleCased(_ text: String) -> String {
     zip(" " + text, text).map { before, own in
       before.isLetter || before.isNumber || before == "_" ? String(own) : own.uppercased()
     }.joined()

@@ -16,7 +16,7 @@ struct TemplateLexer {
     rest = Array(text.utf8)[...]
   }
 
-  mutating func tokens() throws(TemplateError) -> [Token] {
+  mutating func tokenize() throws(TemplateError) -> [Token] {
     var tokens: [Token] = []
     while !rest.isEmpty {
       var text = consume(upTo: "{{")
@@ -26,12 +26,12 @@ struct TemplateLexer {
         while text.last.map(Self.spaces.contains) == true { text.removeLast() }
       }
       tokens.append(.text(String(decoding: text, as: UTF8.self)))
-      if hasAction { tokens += try action() }
+      if hasAction { tokens += try scanAction() }
     }
     return tokens
   }
 
-  private mutating func action() throws(TemplateError) -> [Token] {
+  private mutating func scanAction() throws(TemplateError) -> [Token] {
     skipSpaces()
     if consume("/*") {
       _ = consume(upTo: "*/")
@@ -39,7 +39,7 @@ struct TemplateLexer {
       return []
     }
     var tokens = [Token.word("{{")]
-    while !consumeActionEnd() { tokens.append(try token()) }
+    while !consumeActionEnd() { tokens.append(try scanToken()) }
     return tokens + [.word("}}")]
   }
 
@@ -50,7 +50,7 @@ struct TemplateLexer {
     return true
   }
 
-  private mutating func token() throws(TemplateError) -> Token {
+  private mutating func scanToken() throws(TemplateError) -> Token {
     guard let first = rest.first else { throw .unclosed("action") }
     if "\"`".utf8.contains(first) {
       do {

@@ -82,7 +82,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
 
   /// Returns a field. A missing label is the empty string.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
-    if let result = try method(name) { return result }
+    if let result = try callMethod(name) { return result }
     if case .labels(let labels) = self { return .text(labels[name]) }
     if case .json(let object) = self { return TemplateValue(object[name] ?? .null) }
     guard case .record(let fields) = self, let value = fields[name] else {

@@ -28,7 +28,7 @@ public enum Base64 {
     var bytes: [UInt8] = []
     var group: UInt32 = 0
     for (position, character) in characters.dropLast(padding).enumerated() {
-      guard let value = digit(character) else { return nil }
+      guard let value = digitValue(character) else { return nil }
       group = group << 6 | UInt32(value)
       if position % 4 == 3 {
         bytes += [
@@ -46,7 +46,7 @@ public enum Base64 {
     return Bytes(bytes)
   }
 
-  private static func digit(_ character: UInt8) -> UInt8? {
+  private static func digitValue(_ character: UInt8) -> UInt8? {
     switch character {
     case UInt8(ascii: "A")...UInt8(ascii: "Z"): character - UInt8(ascii: "A")
     case UInt8(ascii: "a")...UInt8(ascii: "z"): character - UInt8(ascii: "a") + 26

@@ -2,7 +2,7 @@ extension ByteBuffer {
   /// Reserves space for the length of the nested data that is written next. `endNested` fills it
   /// in.
   @inlinable
-  public mutating func beginNested() -> Int {
+  public mutating func beginLengthPrefixed() -> Int {
     write(0 as UInt8)
     return count - 1
   }
@@ -10,7 +10,7 @@ extension ByteBuffer {
   /// Writes the length of the data since `beginNested` before that data, as a varint. Data of 128
   /// bytes or more is moved to fit the longer varint.
   @inlinable
-  public mutating func endNested(_ position: Int) {
+  public mutating func endLengthPrefixed(_ position: Int) {
     let length = count - position - 1
     precondition(position >= 0 && length >= 0, "a run ends where none began")
     if length < 0x80 {

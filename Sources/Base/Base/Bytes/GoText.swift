@@ -1,6 +1,6 @@
 /// Formats strings as Go's fmt and strconv packages do, which users know from the messages of etcd
 /// and Kubernetes.
-public enum GoText {
+public enum GoStringFormatting {
   /// Returns the text as `%q` prints it: in double quotes, with escapes for non-printable
   /// characters, and with `\xNN` for bytes that are not valid UTF-8.
   @inline(never)
@@ -50,11 +50,11 @@ public enum GoText {
     }
     if isPrintable(scalar) { return String(scalar) }
     let digits = String(scalar.value, radix: 16)
-    func padded(_ width: Int) -> String {
+    func zeroPaddedDigits(_ width: Int) -> String {
       String(repeating: "0", count: width - digits.count) + digits
     }
-    if scalar.value < 0x80 { return "\\x" + padded(2) }
-    return scalar.value < 0x10000 ? "\\u" + padded(4) : "\\U" + padded(8)
+    if scalar.value < 0x80 { return "\\x" + zeroPaddedDigits(2) }
+    return scalar.value < 0x10000 ? "\\u" + zeroPaddedDigits(4) : "\\U" + zeroPaddedDigits(8)
   }
 
   /// Returns whether the scalar is a letter, mark, number, punctuation, symbol or the ASCII space,

@@ -12,7 +12,7 @@ public enum Hex {
   }
 
   /// Formats a number as 16 digits, padded with zeros.
-  public static func digits(_ number: UInt64) -> String {
+  public static func zeroPadded(_ number: UInt64) -> String {
     let digits = String(number, radix: 16)
     return String(repeating: "0", count: 16 - digits.utf8.count) + digits
   }

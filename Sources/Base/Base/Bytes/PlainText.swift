@@ -11,11 +11,11 @@ extension [UInt8] {
       var offset = start
       while offset + 8 <= text.count {
         let word = unsafe text.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-        let ends = PlainText.ends(in: UInt64(littleEndian: word))
+        let ends = PlainTextScanner.specialByteMask(in: UInt64(littleEndian: word))
         if ends != 0 { return offset + ends.trailingZeroBitCount / 8 }
         offset += 8
       }
-      while offset < text.count, unsafe PlainText.ends(in: UInt64(text[offset])) & 0x80 == 0 {
+      while offset < text.count, unsafe PlainTextScanner.specialByteMask(in: UInt64(text[offset])) & 0x80 == 0 {
         offset += 1
       }
       return offset
@@ -36,13 +36,13 @@ extension [UInt8] {
 }
 
 @usableFromInline
-enum PlainText {
+enum PlainTextScanner {
   /// Sets the top bit of each byte that ends a run of plain bytes, and no other bits. Only the
   /// lowest set bit is reliable, because a subtraction may borrow from the next byte.
   ///
   /// XOR turns the searched byte into 0, and 0 - 1 sets its top bit.
   @inlinable
-  static func ends(in word: UInt64) -> UInt64 {
+  static func specialByteMask(in word: UInt64) -> UInt64 {
     let ones: UInt64 = 0x0101_0101_0101_0101
     let quotes = word ^ ones &* UInt64(UInt8(ascii: "\""))
     let backslashes = word ^ ones &* UInt64(UInt8(ascii: "\\"))

@@ -93,7 +93,7 @@ extension String {
 
 extension Sequence<String> {
   /// Whether an element has the same bytes as `string`.
-  public func contains(exactly string: String) -> Bool { contains { $0.hasBytes(of: string) } }
+  public func contains(exactly string: String) -> Bool { contains { $0.hasSameBytes(of: string) } }
 }
 
 /// A string that is compared and ordered by its bytes, for use in sets and as a dictionary key.
@@ -104,7 +104,7 @@ public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sen
 
   public init(stringLiteral string: String) { self.string = string }
 
-  public static func == (left: Self, right: Self) -> Bool { left.string.hasBytes(of: right.string) }
+  public static func == (left: Self, right: Self) -> Bool { left.string.hasSameBytes(of: right.string) }
 
   public static func < (left: Self, right: Self) -> Bool {
     left.string.compareBytes(to: right.string) < 0

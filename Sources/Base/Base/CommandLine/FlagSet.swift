@@ -46,7 +46,7 @@ public struct FlagSet: Sendable {
   ) {
     precondition(find(name) == nil, "flag declared twice")
     precondition(letter == nil || find(letter: letter) == nil, "letter declared twice")
-    if let expected = FlagValue.validationError(of: defaultText, as: kind), !defaultText.isEmpty {
+    if let expected = FlagValueParser.validationError(of: defaultText, as: kind), !defaultText.isEmpty {
       preconditionFailure("default of --\(name) is not \(expected)")
     }
     flags.append(
@@ -70,11 +70,11 @@ public struct FlagSet: Sendable {
         values.append(operands: [argument])
         continue
       }
-      if let switches = combinedSwitches(argument) {
+      if let switches = combinedBooleanFlags(argument) {
         for flag in switches { try values.set(flag.name, .boolean, to: "true", from: .commandLine) }
         continue
       }
-      let (flag, attached) = try resolve(argument)
+      let (flag, attached) = try resolveFlag(argument)
       let value: String
       if let attached {
         value = attached
@@ -82,7 +82,7 @@ public struct FlagSet: Sendable {
         value = "true"
       } else {
         guard position < arguments.count else {
-          throw .missingValue(flag: flag.name, expected: FlagValue.expectation(of: flag.kind))
+          throw .missingValue(flag: flag.name, expected: FlagValueParser.expectedValueDescription(of: flag.kind))
         }
         value = arguments[position]
         position += 1
@@ -101,7 +101,7 @@ public struct FlagSet: Sendable {
     for flag in flags {
       var names = flag.letter.map { "  -\($0), " } ?? "      "
       names += "--\(flag.name)"
-      if flag.kind != .boolean { names += " \(FlagValue.placeholder(of: flag.kind))" }
+      if flag.kind != .boolean { names += " \(FlagValueParser.placeholder(of: flag.kind))" }
       let gap = max(1, 42 - names.count)
       text += names + String(repeating: " ", count: gap) + flag.help
       if !flag.defaultText.isEmpty && flag.defaultText != "false" {
@@ -139,14 +139,14 @@ public struct FlagSet: Sendable {
   }
 
   /// The boolean flags of an argument such as `-it`, or nil if it has another form.
-  private func combinedSwitches(_ argument: String) -> [Flag]? {
+  private func combinedBooleanFlags(_ argument: String) -> [Flag]? {
     let letters = argument.dropFirst()
     let switches = letters.compactMap { find(letter: $0) }.filter { $0.kind == .boolean }
     return switches.count == letters.count && find(String(letters)) == nil ? switches : nil
   }
 
   /// Returns the flag that `argument` (which starts with `-`) names, and the value after its `=`.
-  private func resolve(_ argument: String) throws(FlagError) -> (Flag, String?) {
+  private func resolveFlag(_ argument: String) throws(FlagError) -> (Flag, String?) {
     let dashes = argument.hasPrefix("--") ? 2 : 1
     let body = argument.dropFirst(dashes)
     let parts = body.split(atFirst: "=")
@@ -160,7 +160,7 @@ public struct FlagSet: Sendable {
       }
     }
     if let flag = find(String(name)) { return (flag, attached) }
-    let nearest = Spelling.nearest(to: String(name), among: flags.map(\.name))
+    let nearest = SpellingSuggester.nearest(to: String(name), among: flags.map(\.name))
     throw .unknown(flag: String(argument.prefix(dashes)) + name, nearest: nearest)
   }
 }

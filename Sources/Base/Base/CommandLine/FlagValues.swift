@@ -58,7 +58,7 @@ public struct FlagValues: Sendable {
   public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
 
   public func boolean(_ name: String) -> Bool {
-    FlagValue.boolean(lastValue(name, .boolean)) ?? false
+    FlagValueParser.parseBoolean(lastValue(name, .boolean)) ?? false
   }
 
   /// Returns the flag's value, or zero if it has neither a value nor a default.
@@ -71,7 +71,7 @@ public struct FlagValues: Sendable {
     Duration(goText: lastValue(name, .duration)) ?? .zero
   }
 
-  public func repeated(_ name: String) -> [String] {
+  public func repeatedValues(_ name: String) -> [String] {
     precondition(kinds[name] == .repeated, "--\(name) is not declared as repeated")
     return texts[name] ?? []
   }
@@ -83,7 +83,7 @@ public struct FlagValues: Sendable {
   mutating func set(
     _ name: String, _ kind: FlagSet.Kind, to value: String, from source: FlagSource
   ) throws(FlagError) {
-    if let expected = FlagValue.validationError(of: value, as: kind) {
+    if let expected = FlagValueParser.validationError(of: value, as: kind) {
       throw .invalidValue(flag: name, value: value, source: source, expected: expected)
     }
     if kind == .repeated, sources[name] != nil {
@@ -101,21 +101,21 @@ public struct FlagValues: Sendable {
 }
 
 /// Parses and validates flag values.
-enum FlagValue {
+enum FlagValueParser {
   /// Returns a description of the expected value if `text` is invalid for this kind, or nil if it
   /// is valid.
   static func validationError(of text: String, as kind: FlagSet.Kind) -> String? {
     let isValid =
       switch kind {
       case .text, .repeated: true
-      case .boolean: boolean(text) != nil
+      case .boolean: parseBoolean(text) != nil
       case .integer: Int64(text) != nil
       case .duration: Duration(goText: text) != nil
       }
-    return isValid ? nil : expectation(of: kind)
+    return isValid ? nil : expectedValueDescription(of: kind)
   }
 
-  static func expectation(of kind: FlagSet.Kind) -> String {
+  static func expectedValueDescription(of kind: FlagSet.Kind) -> String {
     switch kind {
     case .text, .repeated: "a string"
     case .boolean: "true or false"
@@ -135,7 +135,7 @@ enum FlagValue {
   }
 
   /// Parses the spellings that Go's strconv.ParseBool accepts.
-  static func boolean(_ text: String) -> Bool? {
+  static func parseBoolean(_ text: String) -> Bool? {
     switch text {
     case "1", "t", "T", "TRUE", "true", "True": true
     case "0", "f", "F", "FALSE", "false", "False": false

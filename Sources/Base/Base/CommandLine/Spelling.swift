@@ -1,5 +1,5 @@
 /// Suggests corrections for misspelled words.
-public enum Spelling {
+public enum SpellingSuggester {
   /// Returns the candidate with the smallest edit distance from `word`, or nil if none is close.
   /// The first wins a tie.
   public static func nearest(to word: String, among candidates: [String]) -> String? {

@@ -26,22 +26,22 @@ public struct TextTable: Sendable {
   public func text(_ rows: [[String]]) -> String { lines(rows).map { $0 + "\n" }.joined() }
 
   /// Returns `text(rows)`, and keeps the column widths for later rows, as `kubectl get -w` does.
-  public mutating func append(_ rows: [[String]]) -> String {
+  public mutating func renderKeepingWidths(_ rows: [[String]]) -> String {
     widths = widths(fitting: rows)
     return text(rows)
   }
 
   /// Returns a table with borders like etcdctl's: centred uppercase headings, right-aligned cells.
-  public static func bordered(_ headings: [String], _ rows: [[String]]) -> String {
+  public static func renderWithBorders(_ headings: [String], _ rows: [[String]]) -> String {
     precondition(rows.allSatisfy { $0.count == headings.count }, "one cell for each heading")
     let headings = headings.map { $0.uppercased() }
     let widths = plain.widths(fitting: [headings] + rows)
-    func line(_ cells: [String], leading: (Int) -> Int) -> String {
+    func borderedLine(_ cells: [String], leading: (Int) -> Int) -> String {
       "|\(zip(cells, widths).map { " \(pad($0, to: $1, leading: leading)) |" }.joined())\n"
     }
     let rule = "+\(widths.map { String(repeating: "-", count: $0 + 2) + "+" }.joined())\n"
-    let header = line(headings) { $0 / 2 }
-    let body = rows.map { row in line(row) { $0 } }.joined()
+    let header = borderedLine(headings) { $0 / 2 }
+    let body = rows.map { row in borderedLine(row) { $0 } }.joined()
     return [rule, header, rule, body, rows.isEmpty ? "" : rule].joined()
   }
 

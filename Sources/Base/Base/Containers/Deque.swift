@@ -12,18 +12,18 @@ public struct Deque<Element> {
 
   public var isEmpty: Bool { count == 0 }
   public var first: Element? { isEmpty ? nil : slots[head] }
-  public var last: Element? { isEmpty ? nil : slots[slot(count - 1)] }
+  public var last: Element? { isEmpty ? nil : slots[slotIndex(count - 1)] }
 
   /// The element at `position` from the front, 0..<count.
   public subscript(position: Int) -> Element {
     get {
       precondition(position >= 0 && position < count, "position out of range")
-      guard let element = slots[slot(position)] else { preconditionFailure("empty slot in use") }
+      guard let element = slots[slotIndex(position)] else { preconditionFailure("empty slot in use") }
       return element
     }
     _modify {
       precondition(position >= 0 && position < count, "position out of range")
-      let slot = slot(position)
+      let slot = slotIndex(position)
       // Move the element out and back, so that an in-place change copies nothing.
       guard var element = slots[slot].take() else { preconditionFailure("empty slot in use") }
       defer { slots[slot] = element }
@@ -33,7 +33,7 @@ public struct Deque<Element> {
 
   public mutating func append(_ element: Element) {
     growIfFull()
-    slots[slot(count)] = element
+    slots[slotIndex(count)] = element
     count += 1
   }
 
@@ -47,14 +47,14 @@ public struct Deque<Element> {
   public mutating func popFirst() -> Element? {
     guard count > 0 else { return nil }
     let element = slots[head].take()
-    head = slot(1)
+    head = slotIndex(1)
     count -= 1
     return element
   }
 
   public mutating func popLast() -> Element? {
     guard count > 0 else { return nil }
-    let element = slots[slot(count - 1)].take()
+    let element = slots[slotIndex(count - 1)].take()
     count -= 1
     return element
   }
@@ -65,7 +65,7 @@ public struct Deque<Element> {
     count = 0
   }
 
-  private func slot(_ position: Int) -> Int {
+  private func slotIndex(_ position: Int) -> Int {
     let raw = head + position
     return raw < slots.count ? raw : raw - slots.count
   }
@@ -74,7 +74,7 @@ public struct Deque<Element> {
     guard count == slots.count else { return }
     var grown: [Element?] = []
     grown.reserveCapacity(max(8, count * 2))
-    for position in 0..<count { grown.append(slots[slot(position)]) }
+    for position in 0..<count { grown.append(slots[slotIndex(position)]) }
     grown += Array(repeating: nil, count: max(8, count * 2) - count)
     slots = grown
     head = 0

@@ -78,13 +78,13 @@ public struct IntegerMap<Key: IntegerKey, Value> {
       storedKeys.swapAt(index, last)
       values.swapAt(index, last)
     }
-    vacate(own)
+    clearSlot(own)
     storedKeys.removeLast()
     return values.removeLast()
   }
 
   @inlinable
-  func home(of key: Key) -> Int {
+  func initialSlot(of key: Key) -> Int {
     let mixed = (key.word ^ seed) &* 0x9E37_79B9_7F4A_7C15
     let hash = ((mixed ^ (mixed >> 32)) &* 0xD6E8_FEB8_6659_FD93) >> 32
     return Int(hash) & (slots.count - 1)
@@ -93,7 +93,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
   /// Returns the slot that contains the key, or else the free slot for it.
   @inlinable
   func slot(of key: Key) -> Int {
-    var slot = home(of: key)
+    var slot = initialSlot(of: key)
     while slots[slot] >= 0, storedKeys[Int(slots[slot])] != key {
       slot = (slot + 1) & (slots.count - 1)
     }
@@ -102,11 +102,11 @@ public struct IntegerMap<Key: IntegerKey, Value> {
 
   /// Moves later entries up, so that no search ends at the gap (Knuth 6.4, algorithm R).
   @inlinable
-  mutating func vacate(_ slot: Int) {
+  mutating func clearSlot(_ slot: Int) {
     let mask = slots.count - 1
     var (gap, next) = (slot, (slot + 1) & mask)
     while slots[next] >= 0 {
-      if (next - home(of: storedKeys[Int(slots[next])])) & mask >= (next - gap) & mask {
+      if (next - initialSlot(of: storedKeys[Int(slots[next])])) & mask >= (next - gap) & mask {
         slots[gap] = slots[next]
         gap = next
       }

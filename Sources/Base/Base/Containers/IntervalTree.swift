@@ -92,7 +92,7 @@ public struct IntervalTree<Payload: Equatable> {
       self[node: index].right = right
       if self[node: right].priority > self[node: index].priority { return rotateLeft(index) }
     }
-    refresh(index)
+    updateGreatestEnd(index)
     return index
   }
 
@@ -112,29 +112,29 @@ public struct IntervalTree<Payload: Equatable> {
       removed = true
       self[node: index].payloads.remove(at: position)
       if self[node: index].payloads.isEmpty {
-        let joined = join(self[node: index].left, self[node: index].right)
+        let joined = joinSubtrees(self[node: index].left, self[node: index].right)
         nodes[index] = nil
         free.append(index)
         return joined
       }
     }
-    refresh(index)
+    updateGreatestEnd(index)
     return index
   }
 
   /// Joins two treaps. All ranges of the left one must precede those of the right one.
-  private mutating func join(_ left: Int, _ right: Int) -> Int {
+  private mutating func joinSubtrees(_ left: Int, _ right: Int) -> Int {
     if left < 0 { return right }
     if right < 0 { return left }
     if self[node: left].priority > self[node: right].priority {
-      let joined = join(self[node: left].right, right)
+      let joined = joinSubtrees(self[node: left].right, right)
       self[node: left].right = joined
-      refresh(left)
+      updateGreatestEnd(left)
       return left
     }
-    let joined = join(left, self[node: right].left)
+    let joined = joinSubtrees(left, self[node: right].left)
     self[node: right].left = joined
-    refresh(right)
+    updateGreatestEnd(right)
     return right
   }
 
@@ -142,8 +142,8 @@ public struct IntervalTree<Payload: Equatable> {
     let left = self[node: index].left
     self[node: index].left = self[node: left].right
     self[node: left].right = index
-    refresh(index)
-    refresh(left)
+    updateGreatestEnd(index)
+    updateGreatestEnd(left)
     return left
   }
 
@@ -151,12 +151,12 @@ public struct IntervalTree<Payload: Equatable> {
     let right = self[node: index].right
     self[node: index].right = self[node: right].left
     self[node: right].left = index
-    refresh(index)
-    refresh(right)
+    updateGreatestEnd(index)
+    updateGreatestEnd(right)
     return right
   }
 
-  private mutating func refresh(_ index: Int) {
+  private mutating func updateGreatestEnd(_ index: Int) {
     let node = self[node: index]
     var greatest = node.end
     for child in [node.left, node.right] where child >= 0 {

@@ -12,7 +12,7 @@ public protocol Core: ~Copyable {
   ///
   /// A core that must act at a certain time requests a `tick` with an effect. That time is a
   /// deadline: a tick may come sooner, and each tick satisfies all earlier requests.
-  mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect])
+  mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect])
 }
 
 /// An event of a core. Each core defines its own events, and all have `tick`.

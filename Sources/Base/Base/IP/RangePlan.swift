@@ -1,5 +1,5 @@
 /// The three networks of a cluster: its pods, its Services and its nodes.
-public struct RangePlan: Hashable, Sendable {
+public struct ClusterIPRanges: Hashable, Sendable {
   private let pods: IPRange
   private let services: IPRange
   private let nodes: IPRange?

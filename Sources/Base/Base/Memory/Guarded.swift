@@ -11,7 +11,7 @@ public final class Guarded<Value: Sendable>: Sendable {
     mutex = Mutex(value)
   }
 
-  public func with<Result: Sendable, Failure: Error>(
+  public func withLock<Result: Sendable, Failure: Error>(
     _ body: (inout Value) throws(Failure) -> Result
   ) throws(Failure) -> Result {
     try mutex.withLock { value throws(Failure) in try body(&value) }

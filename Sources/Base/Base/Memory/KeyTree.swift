@@ -8,7 +8,7 @@ public struct KeyTree: ~Copyable {
   /// Bit 63 of a value, which marks the entry as not counted.
   public static let uncounted = KeyTreeNode.uncounted
 
-  private var slab = Slab()
+  private var slab = SlabAllocator()
   private var root: KeyTreeNode
   /// The number of entries, counted or not.
   public private(set) var count = 0
@@ -38,7 +38,7 @@ public struct KeyTree: ~Copyable {
   public func find(_ key: Bytes) -> UInt64? {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
-      if let entry = unsafe hints.entry(of: key) { return unsafe entry.pointee }
+      if let entry = unsafe hints.valuePointer(of: key) { return unsafe entry.pointee }
       let leaf = unsafe leaf(for: key)
       let bound = unsafe leaf.lowerBound(key)
       return bound.found ? unsafe leaf.values[bound.position] : nil
@@ -47,7 +47,7 @@ public struct KeyTree: ~Copyable {
 
   /// Prefetches the memory that `find` and `set` will read for these keys, records hints for their
   /// likely positions, and returns the values at those positions.
-  public mutating func prefetch(_ keys: [Bytes], by prefetch: inout Prefetch) -> [UInt64] {
+  public mutating func prefetch(_ keys: [Bytes], by prefetch: inout MemoryPrefetcher) -> [UInt64] {
     var (depth, node) = (0, root)
     while !node.isLeaf { (depth, node) = (depth + 1, node.child(0)) }
     // Safety: the keys' bytes are borrowed for the search. Addresses lie within nodes of this tree,
@@ -58,10 +58,10 @@ public struct KeyTree: ~Copyable {
         for _ in 0..<depth { node = unsafe node.child(node.likelyChildPosition(key)) }
         return node
       }
-      unsafe prefetch.add(leaf.raw, bytes: 8 * KeyTreeNode.capacity)
+      unsafe prefetch.addRange(leaf.raw, bytes: 8 * KeyTreeNode.capacity)
       return leaf
     }
-    prefetch.load()
+    prefetch.loadIntoCache()
     var entries: [(leaf: KeyTreeNode, position: Int)] = []
     entries.reserveCapacity(keys.count)
     for (index, leaf) in leaves.enumerated() {
@@ -69,13 +69,13 @@ public struct KeyTree: ~Copyable {
         guard let position = unsafe leaf.likelyPosition(key) else { return }
         unsafe hints.record(key, in: leaf, at: position)
         entries.append((leaf, position))
-        unsafe prefetch.add(leaf.keys + position, bytes: 1)
-        unsafe prefetch.add(leaf.values + position, bytes: 1)
+        unsafe prefetch.addRange(leaf.keys + position, bytes: 1)
+        unsafe prefetch.addRange(leaf.values + position, bytes: 1)
       }
     }
-    prefetch.load()
+    prefetch.loadIntoCache()
     return entries.map { leaf, position in
-      unsafe prefetch.add(leaf.keys[position].raw, bytes: 1)
+      unsafe prefetch.addRange(leaf.keys[position].raw, bytes: 1)
       return unsafe leaf.values[position]
     }
   }
@@ -99,12 +99,12 @@ public struct KeyTree: ~Copyable {
 
   private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
     // The ancestors' counts do not change if the entry's `uncounted` bit stays the same.
-    if let entry = unsafe hints.entry(of: key), unsafe (entry.pointee ^ value) & Self.uncounted == 0
+    if let entry = unsafe hints.valuePointer(of: key), unsafe (entry.pointee ^ value) & Self.uncounted == 0
     {
       defer { unsafe entry.pointee = value }
       return unsafe entry.pointee
     }
-    var change = Change(value: value)
+    var change = SetOperation(value: value)
     if let split = unsafe set(key, &change, below: root) { growRoot(split) }
     if change.previous == nil {
       count += 1
@@ -131,7 +131,7 @@ public struct KeyTree: ~Copyable {
   }
 
   /// Returns the number of counted entries whose key is less than `key`.
-  public func countedBefore(_ key: Bytes) -> Int {
+  public func countEntriesBefore(_ key: Bytes) -> Int {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
       var node = root
@@ -150,9 +150,9 @@ public struct KeyTree: ~Copyable {
   }
 
   /// Returns the number of counted entries in `start..<end`. A nil `end` is unbounded.
-  public func counted(from start: Bytes, to end: Bytes?) -> Int {
-    guard let end else { return countedTotal - countedBefore(start) }
-    return start < end ? countedBefore(end) - countedBefore(start) : 0
+  public func countEntries(from start: Bytes, to end: Bytes?) -> Int {
+    guard let end else { return countedTotal - countEntriesBefore(start) }
+    return start < end ? countEntriesBefore(end) - countEntriesBefore(start) : 0
   }
 
   /// Returns a cursor before the first key of `start..<end`. A nil `end` is unbounded.
@@ -161,19 +161,19 @@ public struct KeyTree: ~Copyable {
       return Cursor(
         leaf: nil, position: 0, endLeaf: nil, endPosition: 0, generation: generation)
     }
-    let (leaf, position) = locate(start)
+    let (leaf, position) = leafAndPosition(start)
     guard let end else {
       return Cursor(
         leaf: leaf, position: position, endLeaf: nil, endPosition: 0, generation: generation)
     }
-    let (endLeaf, endPosition) = locate(end)
+    let (endLeaf, endPosition) = leafAndPosition(end)
     return Cursor(
       leaf: leaf, position: position, endLeaf: endLeaf, endPosition: endPosition,
       generation: generation)
   }
 
   /// Appends up to `limit` values in key order. Returns false when no entries remain.
-  public func read(
+  public func readValues(
     _ cursor: inout Cursor, limit: Int, countedOnly: Bool, into values: inout [UInt64]
   ) -> Bool {
     precondition(cursor.generation == generation, "the tree changed under a cursor")
@@ -212,7 +212,7 @@ public struct KeyTree: ~Copyable {
     return node
   }
 
-  private func locate(_ key: Bytes) -> (KeyTreeNode, Int) {
+  private func leafAndPosition(_ key: Bytes) -> (KeyTreeNode, Int) {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
       let leaf = unsafe leaf(for: key)
@@ -225,21 +225,21 @@ public struct KeyTree: ~Copyable {
 
 extension KeyTree {
   /// The state of one `set`. `delta` is the change in the ancestors' counts.
-  private struct Change {
+  private struct SetOperation {
     let value: UInt64
     var previous: UInt64?
     var delta = 0
   }
 
   /// A node's new right sibling, and the least key that belongs in its subtree.
-  private struct Split {
+  private struct NodeSplit {
     let separator: KeyBlob
     let right: KeyTreeNode
   }
 
   private mutating func set(
-    _ key: UnsafeRawBufferPointer, _ change: inout Change, below node: KeyTreeNode
-  ) -> Split? {
+    _ key: UnsafeRawBufferPointer, _ change: inout SetOperation, below node: KeyTreeNode
+  ) -> NodeSplit? {
     if node.isLeaf { return unsafe setInLeaf(key, &change, node) }
     let position = unsafe node.childPosition(key)
     let child = node.child(position)
@@ -252,8 +252,8 @@ extension KeyTree {
   }
 
   private mutating func setInLeaf(
-    _ key: UnsafeRawBufferPointer, _ change: inout Change, _ leaf: KeyTreeNode
-  ) -> Split? {
+    _ key: UnsafeRawBufferPointer, _ change: inout SetOperation, _ leaf: KeyTreeNode
+  ) -> NodeSplit? {
     let counts = change.value & KeyTree.uncounted == 0 ? 1 : 0
     let bound = unsafe leaf.lowerBound(key)
     if bound.found {
@@ -278,13 +278,13 @@ extension KeyTree {
     leaf.moveTail(from: isAppend ? leaf.count : leaf.count / 2, to: right)
     right.next = leaf.next
     leaf.next = right
-    leaf.refreshHeads()
-    right.refreshHeads()
+    leaf.recomputeKeyHeads()
+    right.recomputeKeyHeads()
     let target = bound.position > leaf.count || isAppend ? right : leaf
     let position = target == leaf ? bound.position : bound.position - leaf.count
     target.insert(blob, change.value, counting: 0, at: position)
     target.counted += counts
-    return Split(separator: separator(between: leaf, and: right), right: right)
+    return NodeSplit(separator: separator(between: leaf, and: right), right: right)
   }
 
   /// The shortest key that is greater than all of `left` and not greater than any of `right`.
@@ -298,15 +298,15 @@ extension KeyTree {
   }
 
   private mutating func insertChild(
-    _ split: Split, after position: Int, in node: KeyTreeNode
-  ) -> Split? {
+    _ split: NodeSplit, after position: Int, in node: KeyTreeNode
+  ) -> NodeSplit? {
     // Safety: positions stay below the counts of the nodes that they index.
     let value = unsafe UInt64(UInt(bitPattern: split.right.raw))
     let counting = split.right.counted
     unsafe node.counts[position] = node.child(position).counted
     guard node.count == KeyTreeNode.capacity else {
       node.insert(split.separator, value, counting: counting, at: position + 1)
-      node.recount()
+      node.recountEntries()
       return nil
     }
     let right = KeyTreeNode(leaf: false, in: &slab)
@@ -314,17 +314,17 @@ extension KeyTree {
     let middle = isAppend ? node.count - 2 : node.count / 2
     let separator = unsafe node.keys[middle]
     node.moveTail(from: middle, to: right)
-    node.refreshHeads()
-    right.refreshHeads()
+    node.recomputeKeyHeads()
+    right.recomputeKeyHeads()
     let target = position + 1 > node.count ? right : node
     let targetPosition = target == node ? position + 1 : position + 1 - node.count
     target.insert(split.separator, value, counting: counting, at: targetPosition)
-    node.recount()
-    right.recount()
-    return Split(separator: separator, right: right)
+    node.recountEntries()
+    right.recountEntries()
+    return NodeSplit(separator: separator, right: right)
   }
 
-  private mutating func growRoot(_ split: Split) {
+  private mutating func growRoot(_ split: NodeSplit) {
     let grown = KeyTreeNode(leaf: false, in: &slab)
     // Safety: an inner node's block holds `capacity` children; keys[0] is never read.
     unsafe grown.values[0] = UInt64(UInt(bitPattern: root.raw))
@@ -332,7 +332,7 @@ extension KeyTree {
     grown.count = 1
     let value = unsafe UInt64(UInt(bitPattern: split.right.raw))
     grown.insert(split.separator, value, counting: split.right.counted, at: 1)
-    grown.recount()
+    grown.recountEntries()
     root = grown
   }
 
@@ -376,7 +376,7 @@ extension KeyTree {
         unsafe source.keys[0] = separator
       }
       source.moveTail(from: 0, to: target)
-      target.refreshHeads()
+      target.recomputeKeyHeads()
       unsafe slab.deallocate(
         source.raw, target.isLeaf ? KeyTreeNode.leafBytes : KeyTreeNode.innerBytes)
       node.remove(at: left + 1)

@@ -25,7 +25,7 @@ struct KeyTreeHints {
   }
 
   /// Returns a pointer to the key's value, or nil if there is no valid hint for it.
-  func entry(of key: UnsafeRawBufferPointer) -> UnsafeMutablePointer<UInt64>? {
+  func valuePointer(of key: UnsafeRawBufferPointer) -> UnsafeMutablePointer<UInt64>? {
     // Safety: the leaf is alive, and the position is below its count.
     guard !table.isEmpty, let hint = table[unsafe Self.slot(of: key)],
       hint.position < hint.leaf.count,

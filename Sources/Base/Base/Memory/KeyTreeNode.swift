@@ -25,7 +25,7 @@
     unsafe left.raw == right.raw
   }
 
-  init(leaf: Bool, in slab: inout Slab) {
+  init(leaf: Bool, in slab: inout SlabAllocator) {
     unsafe raw = slab.allocate(leaf ? KeyTreeNode.leafBytes : KeyTreeNode.innerBytes)
     count = 0
     // Safety: the header lies within the block that was just allocated.
@@ -168,7 +168,7 @@
   }
 
   /// Recomputes the prefix from the outermost used keys, and the heads.
-  func refreshHeads() {
+  func recomputeKeyHeads() {
     let first = self.first
     guard first < count else {
       prefixLength = 0
@@ -201,7 +201,7 @@
     if shares && count > first {
       unsafe heads[position] = keyHead(key.bytes, from: prefixLength)
     } else {
-      refreshHeads()
+      recomputeKeyHeads()
     }
   }
 
@@ -227,11 +227,11 @@
     if !isLeaf { unsafe (target.counts + end).update(from: counts + position, count: moved) }
     count = position
     target.count = end + moved
-    recount()
-    target.recount()
+    recountEntries()
+    target.recountEntries()
   }
 
-  func recount() {
+  func recountEntries() {
     var sum = 0
     if isLeaf {
       for position in 0..<count where unsafe values[position] & KeyTreeNode.uncounted == 0 {
@@ -248,7 +248,7 @@
 @safe struct KeyBlob {
   let raw: UnsafeMutableRawPointer
 
-  init(_ key: UnsafeRawBufferPointer, in slab: inout Slab) {
+  init(_ key: UnsafeRawBufferPointer, in slab: inout SlabAllocator) {
     unsafe raw = slab.allocate(4 + key.count)
     // Safety: the block holds 4 + count bytes.
     unsafe raw.storeBytes(of: UInt32(key.count), as: UInt32.self)
@@ -262,7 +262,7 @@
     unsafe UnsafeRawBufferPointer(start: raw + 4, count: Int(raw.load(as: UInt32.self)))
   }
 
-  func free(in slab: inout Slab) {
+  func free(in slab: inout SlabAllocator) {
     unsafe slab.deallocate(raw, 4 + bytes.count)
   }
 }

@@ -4,7 +4,7 @@ public import Synchronization
 ///
 /// It takes no lock, and allocates nothing before its first use. If threads race, each computes the
 /// value and one result is kept.
-public struct Memo<Value: Sendable>: ~Copyable, Sendable {
+public struct LazyValue<Value: Sendable>: ~Copyable, Sendable {
   @usableFromInline final class Box: Sendable {
     @usableFromInline let value: Value
 

@@ -4,7 +4,7 @@
 /// Blocks of up to `classBytesMax` bytes are rounded up to a multiple of 16 and reused through free
 /// lists. Larger blocks come from the system allocator. All memory is freed when the slab is
 /// destroyed.
-@safe struct Slab: ~Copyable {
+@safe struct SlabAllocator: ~Copyable {
   /// Rounded sizes 16, 32, ... up to here are served from chunks.
   static let classBytesMax = 4096
   private static let chunkBytes = 1 << 18
@@ -15,7 +15,7 @@
   private var left = 0
   /// The heads of the free lists, by size / 16. A free block's first word is the address of the
   /// next one, or 0 at the end.
-  private var free = [UInt](repeating: 0, count: Slab.classBytesMax / 16 + 1)
+  private var free = [UInt](repeating: 0, count: SlabAllocator.classBytesMax / 16 + 1)
   /// Large blocks in use, so that `deinit` can free them.
   private var large: Set<UInt> = []
   /// The bytes allocated from the system.
@@ -27,8 +27,8 @@
 
   deinit {
     // Safety: every chunk was allocated here and no block outlives its slab.
-    for chunk in chunks { unsafe Slab.pointer(chunk).deallocate() }
-    for block in large { unsafe Slab.pointer(block).deallocate() }
+    for chunk in chunks { unsafe SlabAllocator.pointer(chunk).deallocate() }
+    for block in large { unsafe SlabAllocator.pointer(block).deallocate() }
   }
 
   private static func pointer(_ address: UInt) -> UnsafeMutableRawPointer {
@@ -41,7 +41,7 @@
   /// Returns an uninitialized block of at least `size` bytes, aligned to 16.
   mutating func allocate(_ size: Int) -> UnsafeMutableRawPointer {
     let rounded = (max(size, 1) + 15) & ~15
-    guard rounded <= Slab.classBytesMax else {
+    guard rounded <= SlabAllocator.classBytesMax else {
       let block = UnsafeMutableRawPointer.allocate(byteCount: rounded, alignment: 16)
       large.insert(UInt(bitPattern: block))
       bytesHeld += rounded
@@ -49,20 +49,20 @@
     }
     if free[rounded / 16] != 0 {
       // Safety: a free block is at least 16 bytes and holds the next address in its first word.
-      let block = unsafe Slab.pointer(free[rounded / 16])
+      let block = unsafe SlabAllocator.pointer(free[rounded / 16])
       free[rounded / 16] = unsafe block.load(as: UInt.self)
       return unsafe block
     }
     if left < rounded {
       let chunk = UnsafeMutableRawPointer.allocate(
-        byteCount: Slab.chunkBytes, alignment: 16)
+        byteCount: SlabAllocator.chunkBytes, alignment: 16)
       next = UInt(bitPattern: chunk)
       chunks.append(next)
-      left = Slab.chunkBytes
-      bytesHeld += Slab.chunkBytes
+      left = SlabAllocator.chunkBytes
+      bytesHeld += SlabAllocator.chunkBytes
     }
     // Safety: `rounded` bytes are left in the chunk.
-    let block = unsafe Slab.pointer(next)
+    let block = unsafe SlabAllocator.pointer(next)
     next += UInt(rounded)
     left -= rounded
     return unsafe block
@@ -71,7 +71,7 @@
   /// Frees a block that `allocate` returned for `size` bytes.
   mutating func deallocate(_ block: UnsafeMutableRawPointer, _ size: Int) {
     let rounded = (max(size, 1) + 15) & ~15
-    guard rounded <= Slab.classBytesMax else {
+    guard rounded <= SlabAllocator.classBytesMax else {
       precondition(large.remove(UInt(bitPattern: block)) != nil, "not a block of this slab")
       bytesHeld -= rounded
       // Safety: allocated above and now unknown to the slab.

@@ -5,31 +5,31 @@ public struct PRNG: RandomNumberGenerator, Sendable {
 
   public init(seed: UInt64) {
     var mixer = seed
-    func split() -> UInt64 {
+    func nextSplitMix64() -> UInt64 {
       mixer &+= 0x9E37_79B9_7F4A_7C15
       var mixed = mixer
       mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
       mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
       return mixed ^ (mixed >> 31)
     }
-    state = (split(), split(), split(), split())
+    state = (nextSplitMix64(), nextSplitMix64(), nextSplitMix64(), nextSplitMix64())
   }
 
   public mutating func next() -> UInt64 {
-    func rotate(_ value: UInt64, _ bits: UInt64) -> UInt64 { value << bits | value >> (64 - bits) }
-    let result = rotate(state.1 &* 5, 7) &* 9
+    func rotateLeft(_ value: UInt64, _ bits: UInt64) -> UInt64 { value << bits | value >> (64 - bits) }
+    let result = rotateLeft(state.1 &* 5, 7) &* 9
     let shifted = state.1 << 17
     state.2 ^= state.0
     state.3 ^= state.1
     state.1 ^= state.2
     state.0 ^= state.3
     state.2 ^= shifted
-    state.3 = rotate(state.3, 45)
+    state.3 = rotateLeft(state.3, 45)
     return result
   }
 
   /// Uniform in 0..<bound, by rejection (no modulo bias).
-  public mutating func below(_ bound: UInt64) -> UInt64 {
+  public mutating func randomBelow(_ bound: UInt64) -> UInt64 {
     precondition(bound > 0, "an empty range has no member")
     let limit = UInt64.max - UInt64.max % bound
     while true {
@@ -39,12 +39,12 @@ public struct PRNG: RandomNumberGenerator, Sendable {
   }
 
   /// Uniform in 0..<bound.
-  public mutating func below(_ bound: Int) -> Int {
-    Int(below(UInt64(bound)))
+  public mutating func randomBelow(_ bound: Int) -> Int {
+    Int(randomBelow(UInt64(bound)))
   }
 
-  public mutating func chance(_ ratio: Ratio) -> Bool {
-    below(ratio.denominator) < ratio.numerator
+  public mutating func randomBool(_ ratio: Probability) -> Bool {
+    randomBelow(ratio.denominator) < ratio.numerator
   }
 
   /// Returns an independent generator for one part of a simulation, so that a change in that part
@@ -55,7 +55,7 @@ public struct PRNG: RandomNumberGenerator, Sendable {
 }
 
 /// A probability as a ratio of integers, so that seeds replay identically on every machine.
-public struct Ratio: Hashable, Sendable {
+public struct Probability: Hashable, Sendable {
   public let numerator: UInt64
   public let denominator: UInt64
 
@@ -65,6 +65,6 @@ public struct Ratio: Hashable, Sendable {
     self.denominator = denominator
   }
 
-  public static let never = Ratio(0, in: 1)
-  public static let always = Ratio(1, in: 1)
+  public static let never = Probability(0, in: 1)
+  public static let always = Probability(1, in: 1)
 }

@@ -20,7 +20,7 @@ public struct Backoff: Hashable, Sendable {
     let steps = min(failures - 1, 40)
     let (product, overflow) = first.nanoseconds.multipliedReportingOverflow(by: 1 << steps)
     let base = overflow ? ceiling : min(product, ceiling)
-    let jitter = Int64(random.below(UInt64(base / 2 + 1)))
+    let jitter = Int64(random.randomBelow(UInt64(base / 2 + 1)))
     return .nanoseconds(min(base + jitter, ceiling))
   }
 }

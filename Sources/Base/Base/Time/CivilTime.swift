@@ -47,14 +47,14 @@ extension CivilTime: CustomStringConvertible {
     // several times.
     var text: [UInt8] = []
     text.reserveCapacity(30)
-    Self.write(Int(year), digits: 4, into: &text)
-    Self.write(month, digits: 2, after: "-", into: &text)
-    Self.write(day, digits: 2, after: "-", into: &text)
-    Self.write(hour, digits: 2, after: "T", into: &text)
-    Self.write(minute, digits: 2, after: ":", into: &text)
-    Self.write(second, digits: 2, after: ":", into: &text)
+    Self.writePadded(Int(year), digits: 4, into: &text)
+    Self.writePadded(month, digits: 2, after: "-", into: &text)
+    Self.writePadded(day, digits: 2, after: "-", into: &text)
+    Self.writePadded(hour, digits: 2, after: "T", into: &text)
+    Self.writePadded(minute, digits: 2, after: ":", into: &text)
+    Self.writePadded(second, digits: 2, after: ":", into: &text)
     if fractionDigits > 0 {
-      Self.write(millisecond, digits: 3, after: ".", into: &text)
+      Self.writePadded(millisecond, digits: 3, after: ".", into: &text)
       for _ in 3..<fractionDigits { text.append(UInt8(ascii: "0")) }
     }
     text.append(UInt8(ascii: "Z"))
@@ -62,7 +62,7 @@ extension CivilTime: CustomStringConvertible {
   }
 
   /// Writes a number padded with zeros to at least `digits` digits.
-  private static func write(
+  private static func writePadded(
     _ number: Int, digits: Int, after mark: Unicode.Scalar? = nil, into text: inout [UInt8]
   ) {
     if let mark { text.append(UInt8(ascii: mark)) }

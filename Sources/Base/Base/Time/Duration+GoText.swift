@@ -44,17 +44,17 @@ extension Duration {
     let (sign, count) = (nanoseconds < 0 ? "-" : "", nanoseconds.magnitude)
     if count == 0 { return "0s" }
     if count < 1000 { return "\(sign)\(count)ns" }
-    if count < 1_000_000 { return "\(sign)\(Self.decimal(count, per: 1000))µs" }
-    if count < 1_000_000_000 { return "\(sign)\(Self.decimal(count, per: 1_000_000))ms" }
+    if count < 1_000_000 { return "\(sign)\(Self.formatDecimal(count, per: 1000))µs" }
+    if count < 1_000_000_000 { return "\(sign)\(Self.formatDecimal(count, per: 1_000_000))ms" }
     let (minutes, rest) = count.quotientAndRemainder(dividingBy: 60_000_000_000)
     var text = sign
     if minutes >= 60 { text += "\(minutes / 60)h" }
     if minutes > 0 { text += "\(minutes % 60)m" }
-    return "\(text)\(Self.decimal(rest, per: 1_000_000_000))s"
+    return "\(text)\(Self.formatDecimal(rest, per: 1_000_000_000))s"
   }
 
   /// Formats `count / unit` without trailing zeros. The unit is a power of ten.
-  private static func decimal(_ count: UInt64, per unit: UInt64) -> String {
+  private static func formatDecimal(_ count: UInt64, per unit: UInt64) -> String {
     let digits = String(unit + count % unit).dropFirst()
     guard let end = digits.lastIndex(where: { $0 != "0" }) else { return "\(count / unit)" }
     return "\(count / unit).\(digits[...end])"

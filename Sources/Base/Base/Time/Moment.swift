@@ -1,5 +1,5 @@
 /// The monotonic and wall-clock time, which the host reads once for each event.
-public struct Moment: Hashable, Sendable {
+public struct ClockReading: Hashable, Sendable {
   public var instant: Instant
   public var wall: WallTime
 

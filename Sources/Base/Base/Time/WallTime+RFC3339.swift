@@ -10,20 +10,20 @@ extension WallTime {
   /// Returns nil if the text is malformed, or names a day that does not exist. Digits below a
   /// millisecond are dropped, and a leap second counts as the second before it.
   public init?(rfc3339 text: String) {
-    var digits = DateDigits(Array(text.utf8))
-    guard let year = digits.number(4), digits.consume("-"), let month = digits.number(2),
-      digits.consume("-"), let day = digits.number(2), digits.consume("T") || digits.consume("t"),
-      let hour = digits.number(2), digits.consume(":"), let minute = digits.number(2),
-      digits.consume(":"), let second = digits.number(2), (1...12).contains(month),
+    var digits = DateScanner(Array(text.utf8))
+    guard let year = digits.readDigits(4), digits.consume("-"), let month = digits.readDigits(2),
+      digits.consume("-"), let day = digits.readDigits(2), digits.consume("T") || digits.consume("t"),
+      let hour = digits.readDigits(2), digits.consume(":"), let minute = digits.readDigits(2),
+      digits.consume(":"), let second = digits.readDigits(2), (1...12).contains(month),
       (1...Self.days(inMonth: month, of: year)).contains(day), hour < 24, minute < 60, second <= 60
     else { return nil }
     var milliseconds: Int64 = 0
     if digits.consume(".") {
-      guard let fraction = digits.fraction() else { return nil }
+      guard let fraction = digits.readFractionMilliseconds() else { return nil }
       milliseconds = fraction
     }
-    guard let offsetMinutes = digits.offset(), digits.isAtEnd else { return nil }
-    let minutes = (Self.days(toYear: year, month: month, day: day) * 24 + hour) * 60 + minute
+    guard let offsetMinutes = digits.readZoneOffsetMinutes(), digits.isAtEnd else { return nil }
+    let minutes = (Self.daysSinceEpoch(toYear: year, month: month, day: day) * 24 + hour) * 60 + minute
     let seconds = (minutes - offsetMinutes) * 60 + min(second, 59)
     self.init(milliseconds: seconds * 1000 + milliseconds)
   }
@@ -39,7 +39,7 @@ extension WallTime {
 
   /// Returns the days since 1970-01-01, using years that start in March. It is the inverse of
   /// `CivilTime`.
-  private static func days(toYear year: Int64, month: Int64, day: Int64) -> Int64 {
+  private static func daysSinceEpoch(toYear year: Int64, month: Int64, day: Int64) -> Int64 {
     let shifted = month <= 2 ? year - 1 : year
     let era = (shifted >= 0 ? shifted : shifted - 399) / 400
     let yearOfEra = shifted - era * 400
@@ -49,7 +49,7 @@ extension WallTime {
   }
 }
 
-private struct DateDigits {
+private struct DateScanner {
   private var rest: ArraySlice<UInt8>
 
   init(_ bytes: [UInt8]) { rest = bytes[...] }
@@ -62,7 +62,7 @@ private struct DateDigits {
     return true
   }
 
-  mutating func number(_ count: Int) -> Int64? {
+  mutating func readDigits(_ count: Int) -> Int64? {
     guard rest.count >= count else { return nil }
     var value: Int64 = 0
     for byte in rest.prefix(count) {
@@ -74,10 +74,10 @@ private struct DateDigits {
   }
 
   /// Reads one or more fractional digits as milliseconds.
-  mutating func fraction() -> Int64? {
+  mutating func readFractionMilliseconds() -> Int64? {
     var value: Int64 = 0
     var count = 0
-    while let digit = number(1) {
+    while let digit = readDigits(1) {
       if count < 3 { value = value * 10 + digit }
       count += 1
     }
@@ -87,10 +87,10 @@ private struct DateDigits {
   }
 
   /// Reads a time zone offset, in minutes east of UTC.
-  mutating func offset() -> Int64? {
+  mutating func readZoneOffsetMinutes() -> Int64? {
     if consume("Z") || consume("z") { return 0 }
     let isWest = consume("-")
-    guard isWest || consume("+"), let hours = number(2), consume(":"), let minutes = number(2),
+    guard isWest || consume("+"), let hours = readDigits(2), consume(":"), let minutes = readDigits(2),
       hours < 24, minutes < 60
     else { return nil }
     return (hours * 60 + minutes) * (isWest ? -1 : 1)

@@ -30,7 +30,7 @@ public struct NFTableWriter: ~Copyable {
     for attempt in 1...Self.attemptsMax {
       generation = try currentGeneration()
       do throws(Errno) {
-        guard let repairs = try repairs(toward: layout, elements) else { break }
+        guard let repairs = try repairChanges(toward: layout, elements) else { break }
         return try commit(repairs)
       } catch .interrupted where attempt == Self.attemptsMax {
         // Concurrent writes to other tables do not justify discarding this table's dynamic set
@@ -53,7 +53,7 @@ public struct NFTableWriter: ~Copyable {
   @discardableResult
   public mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
     guard !changes.isEmpty else { return 0 }
-    try kernel.perform(NFTTransaction(changes, table: name, family: family).batch)
+    try kernel.sendBatch(NFTTransaction(changes, table: name, family: family).batch)
     generation? &+= 1
     return changes.reduce(0) { $0 + $1.differenceCount }
   }
@@ -68,12 +68,12 @@ public struct NFTableWriter: ~Copyable {
   }
 
   /// Returns the changes that repair the table, or nil if it must be recreated.
-  private mutating func repairs(
+  private mutating func repairChanges(
     toward layout: NFTLayout, _ elements: [String: [NFTElement]]
   ) throws(Errno) -> [NFTChange]? {
     guard let table = try findTable() else { return nil }
     var replies = [table]
-    for request in NFTQuery.layout(of: name, family: family) {
+    for request in NFTQuery.layoutRequests(of: name, family: family) {
       replies += try kernel.dump(request) { $0 }
     }
     let repairs: [NFTChange]?
@@ -84,7 +84,7 @@ public struct NFTableWriter: ~Copyable {
     }
     guard var repairs else { return nil }
     for set in layout.sets where !set.isDynamic {
-      let found = repairs.contains(.addSet(set)) ? [] : try read(set)
+      let found = repairs.contains(.addSet(set)) ? [] : try readElements(set)
       repairs += NFTChange.diff(found, to: elements[set.name] ?? [], in: set.name)
     }
     return repairs
@@ -92,14 +92,14 @@ public struct NFTableWriter: ~Copyable {
 
   /// The kernel marks a dump as interrupted after a write to any table, so a long dump would never
   /// succeed on a busy host. A write to this set changes the generation and is detected next time.
-  private mutating func read(_ set: NFTSet) throws(Errno) -> [NFTElement] {
-    let request = NFTQuery.elements(of: set.name, in: name, family: family)
-    return Array(try kernel.dump(request, ignoringChanges: true, NFTElement.all).joined())
+  private mutating func readElements(_ set: NFTSet) throws(Errno) -> [NFTElement] {
+    let request = NFTQuery.elementsRequest(of: set.name, in: name, family: family)
+    return Array(try kernel.dump(request, ignoringChanges: true, NFTElement.decodeAll).joined())
   }
 
   private mutating func findTable() throws(Errno) -> NetlinkMessage? {
     do {
-      return try kernel.reply(to: NFTQuery.table(named: name, family: family))
+      return try kernel.reply(to: NFTQuery.tableRequest(named: name, family: family))
     } catch .notFound {
       return nil
     }

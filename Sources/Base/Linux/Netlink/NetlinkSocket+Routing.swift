@@ -11,24 +11,24 @@ extension NetlinkSocket {
 
   public mutating func link(named name: String) throws(Errno) -> NetworkLink? {
     do {
-      return try reply(to: NetworkLink.find(named: name), NetworkLink.init)
+      return try reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
     } catch .noDevice {
       return nil
     }
   }
 
   public mutating func addresses(_ family: IPFamily) throws(Errno) -> [LinkAddress] {
-    try dump(LinkAddress.list(family), LinkAddress.init)
+    try dump(LinkAddress.listRequest(family), LinkAddress.init)
   }
 
   /// Lists the routes of all tables.
   public mutating func routes(_ family: IPFamily) throws(Errno) -> [NetworkRoute] {
-    try dump(NetworkRoute.list(family), NetworkRoute.init)
+    try dump(NetworkRoute.listRequest(family), NetworkRoute.init)
   }
 
   public mutating func rules(_ family: IPFamily) throws(Errno) -> [RoutingRule] {
     do {
-      return try dump(RoutingRule.list(family), RoutingRule.init)
+      return try dump(RoutingRule.listRequest(family), RoutingRule.init)
     } catch .familyUnsupported {
       // The kernel was built with a single table for this family.
       return []
@@ -43,7 +43,7 @@ extension NetlinkSocket {
   /// Returns the route that a packet would take, or nil if the address is unreachable.
   public mutating func route(to address: IPAddress) -> NetworkRoute? {
     // Each kind of unreachable destination has its own error.
-    try? reply(to: NetworkRoute.find(to: address), NetworkRoute.init)
+    try? reply(to: NetworkRoute.lookupRequest(to: address), NetworkRoute.init)
   }
 
   /// Returns the source address of the default route, or nil if there is no such route.
@@ -70,6 +70,6 @@ extension NetlinkSocket {
   }
 
   private mutating func mtu(ofLink index: UInt32) throws(Errno) -> UInt32 {
-    min(try reply(to: NetworkLink.find(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
+    min(try reply(to: NetworkLink.getRequest(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
   }
 }

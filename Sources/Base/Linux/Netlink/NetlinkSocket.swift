@@ -23,18 +23,18 @@ public struct NetlinkSocket: ~Copyable {
 
   public init(_ family: Family) throws(Errno) {
     descriptor = FileDescriptor(
-      owning: try check(clinux_netlink_open(family.rawValue, Self.replyTimeoutSeconds)))
+      owning: try checkErrno(clinux_netlink_open(family.rawValue, Self.replyTimeoutSeconds)))
   }
 
   /// Sends changes in one datagram and throws the first error. The kernel continues after an error,
   /// so later changes may have been applied.
-  public mutating func perform(_ requests: [NetlinkMessage]) throws(Errno) {
-    try exchange(requests) { _ in }
+  public mutating func sendRequests(_ requests: [NetlinkMessage]) throws(Errno) {
+    try sendAndReceive(requests) { _ in }
   }
 
   /// Sends a batch of any size in one datagram, as a transaction of nftables requires, and throws
   /// the first error that is not `ignored`.
-  public mutating func perform(_ batch: NetlinkBatch, ignoring ignored: [Errno] = []) throws(Errno)
+  public mutating func sendBatch(_ batch: NetlinkBatch, ignoring ignored: [Errno] = []) throws(Errno)
   {
     guard !batch.isEmpty else { return }
     try send(batch.bytes)
@@ -51,12 +51,12 @@ public struct NetlinkSocket: ~Copyable {
     to request: NetlinkMessage, _ decode: (NetlinkMessage) throws -> Value
   ) throws(Errno) -> Value {
     let message = try reply(to: request)
-    return try Self.decoding { try decode(message) }
+    return try Self.mappingDecodeErrors { try decode(message) }
   }
 
   public mutating func reply(to request: NetlinkMessage) throws(Errno) -> NetlinkMessage {
     var reply: NetlinkMessage?
-    try exchange([request]) { reply = $0 }
+    try sendAndReceive([request]) { reply = $0 }
     guard let reply else { throw .badMessage }
     return reply
   }
@@ -83,8 +83,8 @@ public struct NetlinkSocket: ~Copyable {
     _ request: NetlinkMessage, ignoringChanges: Bool, _ decode: (NetlinkMessage) throws -> Entry?
   ) throws(Errno) -> [Entry] {
     var entries: [Entry] = []
-    try exchange([request], ignoringChanges: ignoringChanges) { message throws(Errno) in
-      if let entry = try Self.decoding({ try decode(message) }) { entries.append(entry) }
+    try sendAndReceive([request], ignoringChanges: ignoringChanges) { message throws(Errno) in
+      if let entry = try Self.mappingDecodeErrors({ try decode(message) }) { entries.append(entry) }
     }
     return entries
   }
@@ -96,7 +96,7 @@ public struct NetlinkSocket: ~Copyable {
 
   /// Subscribes to a notification group. Afterwards, use the socket only for `receivePending`.
   public func join(group: UInt32) throws(Errno) {
-    _ = try check(clinux_netlink_join(rawValue, group))
+    _ = try checkErrno(clinux_netlink_join(rawValue, group))
   }
 
   /// Reads all pending messages without blocking. The result is incomplete if the socket buffer
@@ -117,7 +117,7 @@ public struct NetlinkSocket: ~Copyable {
 
   // MARK: - Datagrams
 
-  private mutating func exchange(
+  private mutating func sendAndReceive(
     _ requests: [NetlinkMessage], ignoringChanges: Bool = false,
     _ visit: (NetlinkMessage) throws(Errno) -> Void
   ) throws(Errno) {
@@ -130,7 +130,7 @@ public struct NetlinkSocket: ~Copyable {
       for message in try receive(waiting: true) {
         // Skip stale replies to an exchange that timed out.
         guard sequence &- message.sequence < requests.count else { continue }
-        let status = try Self.decoding(message.statusCode)
+        let status = try Self.mappingDecodeErrors(message.statusCode)
         isDone = status != nil && message.sequence == sequence
         do throws(Errno) {
           if message.flags.contains(.dumpInterrupted), !ignoringChanges { throw .interrupted }
@@ -158,23 +158,23 @@ public struct NetlinkSocket: ~Copyable {
 
   private func send(_ datagram: Bytes) throws(Errno) {
     if datagram.count > Self.datagramBytes {
-      _ = try check(clinux_netlink_reserve(rawValue, Int32(clamping: datagram.count)))
+      _ = try checkErrno(clinux_netlink_reserve(rawValue, Int32(clamping: datagram.count)))
     }
     try descriptor.write(datagram)
   }
 
   private func receive(waiting: Bool) throws(Errno) -> [NetlinkMessage] {
-    let bytes = Int(try check(clinux_netlink_next_size(rawValue, waiting)))
+    let bytes = Int(try checkErrno(clinux_netlink_next_size(rawValue, waiting)))
     let datagram = try descriptor.read(waiting ? max(bytes, Self.datagramBytes) : bytes)
-    return try Self.decoding { try NetlinkMessage.all(in: datagram) }
+    return try Self.mappingDecodeErrors { try NetlinkMessage.decodeAll(in: datagram) }
   }
 
   private static func failure(in message: NetlinkMessage) throws(Errno) -> Errno? {
-    guard let code = try decoding(message.statusCode), code != 0 else { return nil }
-    return Errno(rawValue: code, explanation: try decoding(message.explanation))
+    guard let code = try mappingDecodeErrors(message.statusCode), code != 0 else { return nil }
+    return Errno(rawValue: code, explanation: try mappingDecodeErrors(message.extendedErrorMessage))
   }
 
-  private static func decoding<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {
+  private static func mappingDecodeErrors<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {
     do {
       return try decode()
     } catch {

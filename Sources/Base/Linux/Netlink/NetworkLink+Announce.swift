@@ -7,7 +7,7 @@ extension NetworkLink {
 
   /// Sends an ARP announcement (RFC 5227 section 2.3) that this device now has the address. Does
   /// nothing on a non-Ethernet device.
-  public func announce(_ address: IPv4Address) throws(Errno) {
+  public func sendGratuitousARP(_ address: IPv4Address) throws(Errno) {
     guard hardwareAddress.count == 6 else { return }
     let octets = SocketHost.v4(address.bits).octets
     let requestForIPv4OverEthernet: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
@@ -15,6 +15,6 @@ extension NetworkLink {
     let packet =
       requestForIPv4OverEthernet + hardwareAddress + octets + unknownHardwareAddress + octets
     // Safety: the kernel reads the array during the call.
-    _ = try check(unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
+    _ = try checkErrno(unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
   }
 }

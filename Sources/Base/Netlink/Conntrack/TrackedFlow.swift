@@ -1,7 +1,7 @@
 public import Base
 
 /// A conntrack entry. The flow keeps the address translation of its first packet.
-public struct TrackedFlow: Equatable, Sendable {
+public struct ConntrackEntry: Equatable, Sendable {
   /// The number of its IP protocol, such as 17 for UDP.
   public let transport: UInt8
   /// The destination of its first packet, before any translation.
@@ -10,13 +10,13 @@ public struct TrackedFlow: Equatable, Sendable {
   public let replySource: IPEndpoint
   private let key: [NetlinkAttribute]
 
-  private enum Request {
+  private enum MessageType {
     static let get: UInt16 = 0x0101
     static let delete: UInt16 = 0x0102
   }
 
   /// The kernel's `CTA_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let originalTuple: UInt16 = 1
     static let replyTuple: UInt16 = 2
     static let zone: UInt16 = 18
@@ -40,15 +40,15 @@ public struct TrackedFlow: Equatable, Sendable {
     let destination: IPEndpoint
 
     init?(_ tuple: NetlinkAttribute) throws(NetlinkError) {
-      let parts = try tuple.nested()
-      guard let addresses = try parts[type: Field.tupleAddresses]?.nested(),
-        let ports = try parts[type: Field.tupleTransport]?.nested(),
-        let number = try ports[type: Field.transportNumber]?.number(UInt8.self),
-        let sender = addresses[type: Field.sourceAddress] ?? addresses[type: Field.ipv6Source],
-        let sourcePort = try ports[type: Field.sourcePort]?.number(UInt16.self),
-        let receiver = addresses[type: Field.destinationAddress]
-          ?? addresses[type: Field.ipv6Destination],
-        let port = try ports[type: Field.destinationPort]?.number(UInt16.self)
+      let parts = try tuple.nestedAttributes()
+      guard let addresses = try parts[type: AttributeType.tupleAddresses]?.nestedAttributes(),
+        let ports = try parts[type: AttributeType.tupleTransport]?.nestedAttributes(),
+        let number = try ports[type: AttributeType.transportNumber]?.number(UInt8.self),
+        let sender = addresses[type: AttributeType.sourceAddress] ?? addresses[type: AttributeType.ipv6Source],
+        let sourcePort = try ports[type: AttributeType.sourcePort]?.number(UInt16.self),
+        let receiver = addresses[type: AttributeType.destinationAddress]
+          ?? addresses[type: AttributeType.ipv6Destination],
+        let port = try ports[type: AttributeType.destinationPort]?.number(UInt16.self)
       else { return nil }
       transport = number
       source = IPEndpoint(try sender.address(), port: UInt16(bigEndian: sourcePort))
@@ -62,8 +62,8 @@ public struct TrackedFlow: Equatable, Sendable {
   /// Decodes a reply to `list`. Returns nil for a flow without ports.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Netfilter.headerBytes)
-    guard let original = fields[type: Field.originalTuple],
-      let reply = fields[type: Field.replyTuple]
+    guard let original = fields[type: AttributeType.originalTuple],
+      let reply = fields[type: AttributeType.replyTuple]
     else { throw .malformed }
     guard let originalDirection = try Tuple(original), let replyDirection = try Tuple(reply) else {
       return nil
@@ -71,27 +71,27 @@ public struct TrackedFlow: Equatable, Sendable {
     transport = originalDirection.transport
     destination = originalDirection.destination
     replySource = replyDirection.source
-    key = [original, fields[type: Field.zone]].compactMap { $0 }
+    key = [original, fields[type: AttributeType.zone]].compactMap { $0 }
   }
 
   /// Returns a request for the flows of one protocol. Kernels before 5.8 return all flows.
-  public static func list(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
-    let number = NetlinkAttribute(Field.transportNumber, number: transport.rawValue)
-    let flags = NetlinkAttribute(Field.filterOriginalFlags, number: comparesTransport)
+  public static func listRequest(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
+    let number = NetlinkAttribute(AttributeType.transportNumber, number: transport.rawValue)
+    let flags = NetlinkAttribute(AttributeType.filterOriginalFlags, number: comparesTransport)
     return NetlinkMessage(
-      type: Request.get, flags: .dump, header: Netfilter.header(family),
+      type: MessageType.get, flags: .dump, header: Netfilter.encodeHeader(family),
       [
-        .init(Field.originalTuple, nesting: [.init(Field.tupleTransport, nesting: [number])]),
-        .init(Field.filter, nesting: [flags]),
+        .init(AttributeType.originalTuple, nesting: [.init(AttributeType.tupleTransport, nesting: [number])]),
+        .init(AttributeType.filter, nesting: [flags]),
       ])
   }
 
   public static var list: NetlinkMessage {
-    NetlinkMessage(type: Request.get, flags: .dump, header: Netfilter.header(nil))
+    NetlinkMessage(type: MessageType.get, flags: .dump, header: Netfilter.encodeHeader(nil))
   }
 
   /// The request that deletes the flow. It fails with `Errno.notFound` if the flow has expired.
   public var deletion: NetlinkMessage {
-    NetlinkMessage(type: Request.delete, header: Netfilter.header(destination.address.family), key)
+    NetlinkMessage(type: MessageType.delete, header: Netfilter.encodeHeader(destination.address.family), key)
   }
 }

@@ -27,15 +27,15 @@ public enum IPVSCommand: Equatable, Sendable {
   func write(into writer: inout NetlinkWriter) {
     switch self {
     case .addService(let service), .setService(let service):
-      writer.nest(IPVSService.attribute, service.write)
+      writer.writeNested(IPVSService.attribute, service.write)
     case .deleteService(let key):
-      writer.nest(IPVSService.attribute, key.write)
+      writer.writeNested(IPVSService.attribute, key.write)
     case .addDestination(let key, let endpoint, let weight),
       .setDestination(let key, let endpoint, let weight):
-      writer.nest(IPVSService.attribute, key.write)
+      writer.writeNested(IPVSService.attribute, key.write)
       IPVSDestination.write(endpoint, weight: weight, into: &writer)
     case .deleteDestination(let key, let endpoint):
-      writer.nest(IPVSService.attribute, key.write)
+      writer.writeNested(IPVSService.attribute, key.write)
       IPVSDestination.write(endpoint, weight: nil, into: &writer)
     }
   }

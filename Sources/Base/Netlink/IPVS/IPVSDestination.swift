@@ -11,7 +11,7 @@ public struct IPVSDestination: Hashable, Sendable {
   public var connections: Int
 
   /// The kernel's `IPVS_DEST_ATTR_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let address: UInt16 = 1
     static let port: UInt16 = 2
     static let method: UInt16 = 3
@@ -37,30 +37,30 @@ public struct IPVSDestination: Hashable, Sendable {
 
   /// Decodes a reply to `IPVSFamily.listDestinations`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try IPVSFamily.fields(of: message).required(Self.attribute).nested()
-    func number(_ field: UInt16) throws(NetlinkError) -> UInt32 {
-      try fields.required(field).number()
+    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute).nestedAttributes()
+    func requiredNumber(_ field: UInt16) throws(NetlinkError) -> UInt32 {
+      try fields.requiredAttribute(field).number()
     }
-    guard let family = IPFamily(number: try fields.required(Field.family).number(UInt16.self))
+    guard let family = IPFamily(number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self))
     else {
       throw .malformed
     }
-    endpoint = try fields.endpoint(family, address: Field.address, port: Field.port)
-    weight = try number(Field.weight)
-    isTranslated = try number(Field.method) == Self.translationMethod
-    connections = try Int(number(Field.activeConnections)) + Int(number(Field.inactiveConnections))
+    endpoint = try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port)
+    weight = try requiredNumber(AttributeType.weight)
+    isTranslated = try requiredNumber(AttributeType.method) == Self.translationMethod
+    connections = try Int(requiredNumber(AttributeType.activeConnections)) + Int(requiredNumber(AttributeType.inactiveConnections))
   }
 
   /// Encodes a destination. Without a weight, encodes only the fields that identify it.
   static func write(_ endpoint: IPEndpoint, weight: UInt32?, into writer: inout NetlinkWriter) {
-    writer.nest(attribute) { writer in
-      writer.attribute(Field.address, address: endpoint.address)
-      writer.attribute(Field.port, bigEndian: endpoint.port)
+    writer.writeNested(attribute) { writer in
+      writer.writeAttribute(AttributeType.address, address: endpoint.address)
+      writer.writeAttribute(AttributeType.port, bigEndian: endpoint.port)
       guard let weight else { return }
-      writer.attribute(Field.method, number: translationMethod)
-      writer.attribute(Field.weight, number: weight)
-      writer.attribute(Field.upperThreshold, number: UInt32(0))
-      writer.attribute(Field.lowerThreshold, number: UInt32(0))
+      writer.writeAttribute(AttributeType.method, number: translationMethod)
+      writer.writeAttribute(AttributeType.weight, number: weight)
+      writer.writeAttribute(AttributeType.upperThreshold, number: UInt32(0))
+      writer.writeAttribute(AttributeType.lowerThreshold, number: UInt32(0))
     }
   }
 }

@@ -1,12 +1,12 @@
 import Base
 
 /// Builds IPVS requests for a `NetlinkSocket` of `.generic`; see linux/ip_vs.h.
-public struct IPVSFamily: Equatable, Sendable {
+public struct IPVSRequestBuilder: Equatable, Sendable {
   /// The kernel picks the type of a generic family's messages when it loads the family.
   private let type: UInt16
 
   /// The generic netlink controller, which resolves family names; see linux/genetlink.h.
-  private enum Controller {
+  private enum GenericNetlinkController {
     static let type: UInt16 = 16
     static let getFamily: UInt8 = 3
     static let typeField: UInt16 = 1
@@ -21,26 +21,26 @@ public struct IPVSFamily: Equatable, Sendable {
   /// The request that looks up the family. It fails with `Errno.notFound` if the kernel cannot load
   /// IPVS.
   public static var find: NetlinkMessage {
-    request(Controller.type, Controller.getFamily, []) {
-      $0.attribute(Controller.nameField, text: "IPVS")
+    makeRequest(GenericNetlinkController.type, GenericNetlinkController.getFamily, []) {
+      $0.writeAttribute(GenericNetlinkController.nameField, text: "IPVS")
     }
   }
 
   /// Decodes the reply to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
-    type = try Self.fields(of: message).required(Controller.typeField).number()
+    type = try Self.fields(of: message).requiredAttribute(GenericNetlinkController.typeField).number()
   }
 
-  public var listServices: NetlinkMessage { Self.request(type, Self.getService, .dump) { _ in } }
+  public var listServices: NetlinkMessage { Self.makeRequest(type, Self.getService, .dump) { _ in } }
 
   /// Returns a request for the destinations of a service. The list is empty if the service does not
   /// exist.
-  public func listDestinations(of key: IPVSService.Key) -> NetlinkMessage {
-    Self.request(type, Self.getDestination, .dump) { $0.nest(IPVSService.attribute, key.write) }
+  public func listDestinationsRequest(of key: IPVSService.Key) -> NetlinkMessage {
+    Self.makeRequest(type, Self.getDestination, .dump) { $0.writeNested(IPVSService.attribute, key.write) }
   }
 
   /// Encodes a batch. The kernel runs the commands in order, and continues after a failure.
-  public func batch(_ commands: ArraySlice<IPVSCommand>) -> NetlinkBatch {
+  public func encodeBatch(_ commands: ArraySlice<IPVSCommand>) -> NetlinkBatch {
     var batch = NetlinkBatch()
     for command in commands {
       batch.add(type: type) {
@@ -55,7 +55,7 @@ public struct IPVSFamily: Equatable, Sendable {
     try message.attributes(after: headerBytes)
   }
 
-  private static func request(
+  private static func makeRequest(
     _ type: UInt16, _ command: UInt8, _ flags: NetlinkMessage.Flags,
     _ attributes: (inout NetlinkWriter) -> Void
   ) -> NetlinkMessage {
@@ -76,10 +76,10 @@ extension [NetlinkAttribute] {
   func endpoint(_ family: IPFamily, address: UInt16, port: UInt16) throws(NetlinkError)
     -> IPEndpoint
   {
-    let padded = try required(address).value.array
+    let padded = try requiredAttribute(address).value.array
     guard let found = IPAddress(octets: padded.prefix(family.addressBytes)) else {
       throw .malformed
     }
-    return IPEndpoint(found, port: UInt16(bigEndian: try required(port).number()))
+    return IPEndpoint(found, port: UInt16(bigEndian: try requiredAttribute(port).number()))
   }
 }

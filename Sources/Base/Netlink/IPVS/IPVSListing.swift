@@ -6,7 +6,7 @@ public import Base
 ///     TCP  0A600007:0050 rr
 ///       -> 0AF40002:1F90      Masq    1      0          0
 ///     TCP  [fd00:0010:0096:0000:0000:0000:0000:0007]:0050 rr
-public enum IPVSListing {
+public enum IPVSProcFileParser {
   public static let path = "/proc/net/ip_vs"
 
   /// Parses the listing. Skips the headings and firewall mark services.
@@ -18,7 +18,7 @@ public enum IPVSListing {
     for line in text.array.split(separator: UInt8(ascii: "\n")) {
       let columns = line.split(separator: UInt8(ascii: " "))
       guard columns.count >= 2 else { throw .malformed }
-      let endpoint = endpoint(columns[1])
+      let endpoint = parseEndpoint(columns[1])
       if string(columns[0]) != "->" {
         service = IPProtocol(string(columns[0])).flatMap { transport in
           endpoint.map { IPVSService.Key($0, transport) }
@@ -36,7 +36,7 @@ public enum IPVSListing {
     return table
   }
 
-  private static func endpoint(_ column: ArraySlice<UInt8>) -> IPEndpoint? {
+  private static func parseEndpoint(_ column: ArraySlice<UInt8>) -> IPEndpoint? {
     guard let port = UInt16(string(column.suffix(4)), radix: 16) else { return nil }
     let host = column.dropLast(5)
     let address =

@@ -22,10 +22,10 @@ public struct IPVSService: Equatable, Sendable {
     }
 
     func write(into writer: inout NetlinkWriter) {
-      writer.attribute(Field.family, number: UInt16(endpoint.address.family.number))
-      writer.attribute(Field.transport, number: UInt16(transport.rawValue))
-      writer.attribute(Field.address, address: endpoint.address)
-      writer.attribute(Field.port, bigEndian: endpoint.port)
+      writer.writeAttribute(AttributeType.family, number: UInt16(endpoint.address.family.number))
+      writer.writeAttribute(AttributeType.transport, number: UInt16(transport.rawValue))
+      writer.writeAttribute(AttributeType.address, address: endpoint.address)
+      writer.writeAttribute(AttributeType.port, bigEndian: endpoint.port)
     }
   }
 
@@ -49,7 +49,7 @@ public struct IPVSService: Equatable, Sendable {
   }
 
   /// The kernel's `IPVS_SVC_ATTR_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let family: UInt16 = 1
     static let transport: UInt16 = 2
     static let address: UInt16 = 3
@@ -71,15 +71,15 @@ public struct IPVSService: Equatable, Sendable {
 
   /// Decodes a reply to `IPVSFamily.listServices`. Returns nil for a firewall mark service.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try IPVSFamily.fields(of: message).required(Self.attribute).nested()
-    guard let family = IPFamily(number: try fields.required(Field.family).number(UInt16.self)),
-      let number = try fields[type: Field.transport]?.number(UInt16.self),
+    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute).nestedAttributes()
+    guard let family = IPFamily(number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self)),
+      let number = try fields[type: AttributeType.transport]?.number(UInt16.self),
       let transport = UInt8(exactly: number).flatMap(IPProtocol.init(rawValue:))
     else { return nil }
-    let all = Flags(rawValue: try fields.required(Field.flags).number())
-    let seconds = try fields.required(Field.timeout).number(UInt32.self)
-    key = Key(try fields.endpoint(family, address: Field.address, port: Field.port), transport)
-    scheduler = try fields.required(Field.scheduler).text
+    let all = Flags(rawValue: try fields.requiredAttribute(AttributeType.flags).number())
+    let seconds = try fields.requiredAttribute(AttributeType.timeout).number(UInt32.self)
+    key = Key(try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port), transport)
+    scheduler = try fields.requiredAttribute(AttributeType.scheduler).text
     flags = all.subtracting([.persistent, .listed])
     persistenceSeconds = all.contains(.persistent) ? seconds : nil
   }
@@ -87,15 +87,15 @@ public struct IPVSService: Equatable, Sendable {
   func write(into writer: inout NetlinkWriter) {
     let all = persistenceSeconds == nil ? flags : flags.union(.persistent)
     key.write(into: &writer)
-    writer.attribute(Field.scheduler, text: scheduler)
-    writer.attribute(Field.flags) {
+    writer.writeAttribute(AttributeType.scheduler, text: scheduler)
+    writer.writeAttribute(AttributeType.flags) {
       $0.buffer.write(littleEndian: all.rawValue)
       // The second word is the mask of the flags to set.
       $0.buffer.write(littleEndian: UInt32.max)
     }
-    writer.attribute(Field.timeout, number: persistenceSeconds ?? 0)
+    writer.writeAttribute(AttributeType.timeout, number: persistenceSeconds ?? 0)
     // IPv4 takes a mask here, and IPv6 the length of a prefix.
-    writer.attribute(
-      Field.clientMask, number: key.endpoint.address.family == .v4 ? UInt32.max : 128)
+    writer.writeAttribute(
+      AttributeType.clientMask, number: key.endpoint.address.family == .v4 ? UInt32.max : 128)
   }
 }

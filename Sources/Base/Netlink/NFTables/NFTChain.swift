@@ -4,11 +4,11 @@ public typealias NFTRule = [NFTStatement]
 /// A named list of rules. A packet that gets no verdict from them continues.
 public struct NFTChain: Equatable, Sendable {
   public let name: String
-  public let entry: Entry
+  public let entry: EntryPoint
   public let rules: [NFTRule]
 
   /// How packets enter a chain. At the same hook, lower priorities run first.
-  public enum Entry: Hashable, Sendable {
+  public enum EntryPoint: Hashable, Sendable {
     /// Only the rules of other chains send packets here.
     case jump
     case filter(Hook, priority: Int32)
@@ -21,7 +21,7 @@ public struct NFTChain: Equatable, Sendable {
   }
 
   /// The kernel's `NFTA_CHAIN_` and `NFTA_HOOK_` numbers.
-  enum Field {
+  enum AttributeType {
     static let name: UInt16 = 3
     static let hook: UInt16 = 4
     static let policy: UInt16 = 5
@@ -31,12 +31,12 @@ public struct NFTChain: Equatable, Sendable {
   }
 
   /// The kernel's `NFTA_RULE_` numbers.
-  enum RuleField {
+  enum RuleAttributeType {
     static let chain: UInt16 = 2
     static let expressions: UInt16 = 4
   }
 
-  public init(_ name: String, _ entry: Entry = .jump, rules: [NFTRule]) {
+  public init(_ name: String, _ entry: EntryPoint = .jump, rules: [NFTRule]) {
     self.name = name
     self.entry = entry
     self.rules = rules
@@ -44,20 +44,20 @@ public struct NFTChain: Equatable, Sendable {
 
   var declaration: [NetlinkAttribute] {
     switch entry {
-    case .jump: [.init(Field.name, text: name)]
-    case .filter(let hook, let priority): declaration(type: "filter", hook, priority)
-    case .nat(let hook, let priority): declaration(type: "nat", hook, priority)
+    case .jump: [.init(AttributeType.name, text: name)]
+    case .filter(let hook, let priority): baseChainAttributes(type: "filter", hook, priority)
+    case .nat(let hook, let priority): baseChainAttributes(type: "nat", hook, priority)
     }
   }
 
-  private func declaration(type: String, _ hook: Hook, _ priority: Int32) -> [NetlinkAttribute] {
+  private func baseChainAttributes(type: String, _ hook: Hook, _ priority: Int32) -> [NetlinkAttribute] {
     let hookFields: [NetlinkAttribute] = [
-      .init(Field.hookNumber, word: hook.rawValue), .init(Field.hookPriority, word: priority),
+      .init(AttributeType.hookNumber, word: hook.rawValue), .init(AttributeType.hookPriority, word: priority),
     ]
     return [
-      .init(Field.name, text: name), .init(Field.hook, nesting: hookFields),
-      .init(Field.policy, word: NFTExpression.Verdict.accept.rawValue),
-      .init(Field.type, text: type),
+      .init(AttributeType.name, text: name), .init(AttributeType.hook, nesting: hookFields),
+      .init(AttributeType.policy, word: NFTExpression.Verdict.accept.rawValue),
+      .init(AttributeType.type, text: type),
     ]
   }
 }

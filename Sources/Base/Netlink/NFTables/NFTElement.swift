@@ -41,7 +41,7 @@ public struct NFTTuple: Hashable, Sendable {
   }
 
   fileprivate init(_ attribute: NetlinkAttribute) throws(NetlinkError) {
-    guard let bytes = try attribute.nested()[type: NetlinkAttribute.plainData]?.value,
+    guard let bytes = try attribute.nestedAttributes()[type: NetlinkAttribute.plainData]?.value,
       bytes.count <= 4 * Self.countMax
     else { throw .malformed }
     self.init()
@@ -51,7 +51,7 @@ public struct NFTTuple: Hashable, Sendable {
   }
 
   fileprivate func write(to writer: inout NetlinkWriter) {
-    writer.attribute(NetlinkAttribute.plainData) {
+    writer.writeAttribute(NetlinkAttribute.plainData) {
       for index in 0..<count { $0.buffer.write(littleEndian: words[index]) }
     }
   }
@@ -63,7 +63,7 @@ public struct NFTElement: Hashable, Sendable {
   public let value: NFTTuple
 
   /// The kernel's `NFTA_SET_ELEM_` numbers.
-  enum Field {
+  enum AttributeType {
     static let listSet: UInt16 = 2
     static let listElements: UInt16 = 3
     static let key: UInt16 = 1
@@ -76,20 +76,20 @@ public struct NFTElement: Hashable, Sendable {
   }
 
   /// Decodes a reply to `NFTQuery.elements`.
-  public static func all(in message: NetlinkMessage) throws(NetlinkError) -> [NFTElement] {
-    let items = try message.nftFields()[type: Field.listElements]?.nested() ?? []
+  public static func decodeAll(in message: NetlinkMessage) throws(NetlinkError) -> [NFTElement] {
+    let items = try message.nftFields()[type: AttributeType.listElements]?.nestedAttributes() ?? []
     return try items.map { item throws(NetlinkError) in
-      let fields = try item.nested()
-      guard let key = fields[type: Field.key] else { throw .malformed }
-      guard let value = fields[type: Field.value] else { return NFTElement(try NFTTuple(key)) }
+      let fields = try item.nestedAttributes()
+      guard let key = fields[type: AttributeType.key] else { throw .malformed }
+      guard let value = fields[type: AttributeType.value] else { return NFTElement(try NFTTuple(key)) }
       return NFTElement(try NFTTuple(key), try NFTTuple(value))
     }
   }
 
   func write(to writer: inout NetlinkWriter) {
-    writer.nest(NetlinkAttribute.listItem) {
-      $0.nest(Field.key, key.write)
-      if value.count > 0 { $0.nest(Field.value, value.write) }
+    writer.writeNested(NetlinkAttribute.listItem) {
+      $0.writeNested(AttributeType.key, key.write)
+      if value.count > 0 { $0.writeNested(AttributeType.value, value.write) }
     }
   }
 }

@@ -16,14 +16,14 @@ struct NFTExpression {
     ]
   }
 
-  private static let first = register(0)
+  private static let first = registerNumber(0)
 
   /// Every fourth register has an older number too, under which the kernel lists it.
-  private static func register(_ index: Int) -> UInt32 {
+  private static func registerNumber(_ index: Int) -> UInt32 {
     UInt32(index.isMultiple(of: 4) ? 1 + index / 4 : 8 + index)
   }
 
-  private static func data(_ type: UInt16, _ bytes: [UInt8]) -> NetlinkAttribute {
+  private static func dataAttribute(_ type: UInt16, _ bytes: [UInt8]) -> NetlinkAttribute {
     .init(type, nesting: [.init(NetlinkAttribute.plainData, bytes: Bytes(bytes))])
   }
 
@@ -33,12 +33,12 @@ struct NFTExpression {
 
   // MARK: - Loads
 
-  enum Header: UInt32 {
+  enum PayloadBase: UInt32 {
     case network = 1
     case transport = 2
   }
 
-  enum Meta: UInt32 {
+  enum MetaKey: UInt32 {
     case transport = 16
   }
 
@@ -51,41 +51,41 @@ struct NFTExpression {
 
   static let randomGenerator: UInt32 = 1
 
-  static func constant(_ value: [UInt8]) -> Self { Self("immediate", [1: first], [data(2, value)]) }
+  static func loadConstant(_ value: [UInt8]) -> Self { Self("immediate", [1: first], [dataAttribute(2, value)]) }
 
-  static func payload(_ header: Header, offset: UInt32, count: Int, into index: Int) -> Self {
-    Self("payload", [1: register(index), 2: header.rawValue, 3: offset, 4: UInt32(count)])
+  static func loadPayload(_ header: PayloadBase, offset: UInt32, count: Int, into index: Int) -> Self {
+    Self("payload", [1: registerNumber(index), 2: header.rawValue, 3: offset, 4: UInt32(count)])
   }
 
-  static func meta(_ key: Meta, into index: Int) -> Self {
-    Self("meta", [1: register(index), 2: key.rawValue])
+  static func loadMeta(_ key: MetaKey, into index: Int) -> Self {
+    Self("meta", [1: registerNumber(index), 2: key.rawValue])
   }
 
   static var connectionState: Self { Self("ct", [1: first, 2: ConntrackKey.state.rawValue]) }
 
-  static func original(_ key: ConntrackKey, into index: Int) -> Self {
+  static func loadConntrackOriginal(_ key: ConntrackKey, into index: Int) -> Self {
     let direction: UInt8 = 0
-    return Self("ct", [1: register(index), 2: key.rawValue], [.init(3, number: direction)])
+    return Self("ct", [1: registerNumber(index), 2: key.rawValue], [.init(3, number: direction)])
   }
 
   static func randomNumber(below bound: UInt32, into index: Int) -> Self {
     let offset: UInt32 = 0
-    return Self("numgen", [1: register(index), 2: bound, 3: randomGenerator, 4: offset])
+    return Self("numgen", [1: registerNumber(index), 2: bound, 3: randomGenerator, 4: offset])
   }
 
-  enum Side: UInt32 {
+  enum AddressSide: UInt32 {
     case source = 1
     case destination = 2
   }
 
-  static func routeKind(of side: Side) -> Self {
+  static func loadAddressType(of side: AddressSide) -> Self {
     let addressType: UInt32 = 3
     return Self("fib", [1: first, 2: addressType, 3: side.rawValue])
   }
 
   // MARK: - Matches
 
-  enum Relation: UInt32 {
+  enum ComparisonOperator: UInt32 {
     case equal, unequal
     case atMost = 3
     case atLeast = 5
@@ -96,15 +96,15 @@ struct NFTExpression {
   static func mask(_ mask: [UInt8]) -> Self {
     let flippedBits = [UInt8](repeating: 0, count: mask.count)
     return Self(
-      "bitwise", [1: first, 2: first, 3: UInt32(mask.count)], [data(4, mask), data(5, flippedBits)])
+      "bitwise", [1: first, 2: first, 3: UInt32(mask.count)], [dataAttribute(4, mask), dataAttribute(5, flippedBits)])
   }
 
-  static func compare(_ relation: Relation, _ value: some FixedWidthInteger) -> Self {
+  static func compare(_ relation: ComparisonOperator, _ value: some FixedWidthInteger) -> Self {
     compare(relation, bytes(of: value))
   }
 
-  static func compare(_ relation: Relation, _ value: [UInt8]) -> Self {
-    Self("cmp", [1: first, 2: relation.rawValue], [data(3, value)])
+  static func compare(_ relation: ComparisonOperator, _ value: [UInt8]) -> Self {
+    Self("cmp", [1: first, 2: relation.rawValue], [dataAttribute(3, value)])
   }
 
   /// Looks up the key in the registers. For a map, the value replaces the key.
@@ -138,20 +138,20 @@ struct NFTExpression {
   }
 
   /// The kernel's `NF_NAT_RANGE_` flags.
-  private enum NAT {
+  private enum NATRangeFlag {
     static let address: UInt32 = 0x1
     static let port: UInt32 = 0x2
     static let randomPort: UInt32 = 0x10
   }
 
   /// A map's value is in the registers after the key. Each element gets its own copy of `match`.
-  static func change(
+  static func modifySet(
     _ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily,
     evaluating match: Self? = nil
   ) -> Self {
     let milliseconds = UInt64(seconds) * 1000
     let value =
-      set.value.isEmpty ? [] : [NetlinkAttribute(5, word: register(set.key.words(family)))]
+      set.value.isEmpty ? [] : [NetlinkAttribute(5, word: registerNumber(set.key.registerCount(family)))]
     let timeout = NetlinkAttribute(6, number: milliseconds.byteSwapped)
     let nested = match.map { [NetlinkAttribute(7, nesting: $0.attributes)] } ?? []
     return Self(
@@ -161,45 +161,45 @@ struct NFTExpression {
 
   /// Sets the packet's destination address and updates the checksums that cover it.
   static func storeDestination(_ family: IPFamily) -> Self {
-    let (offset, length) = (family.offset(of: .destination), UInt32(family.addressBytes))
+    let (offset, length) = (family.addressOffset(of: .destination), UInt32(family.addressBytes))
     // The header of IPv6 has no checksum of its own.
     let (internetChecksum, checksumOffset): (UInt32, UInt32) = family == .v4 ? (1, 10) : (0, 0)
     let updatesTransportChecksum: UInt32 = 1
     return Self(
       "payload",
       [
-        2: Header.network.rawValue, 3: offset, 4: length, 5: first, 6: internetChecksum,
+        2: PayloadBase.network.rawValue, 3: offset, 4: length, 5: first, 6: internetChecksum,
         7: checksumOffset, 8: updatesTransportChecksum,
       ])
   }
 
   /// The port is in the register after the address.
   static func destinationNAT(_ family: IPFamily) -> Self {
-    let (destination, port) = (UInt32(1), register(family.addressBytes / 4))
+    let (destination, port) = (UInt32(1), registerNumber(family.addressBytes / 4))
     return Self(
       "nat",
-      [1: destination, 2: UInt32(family.number), 3: first, 5: port, 7: NAT.address | NAT.port])
+      [1: destination, 2: UInt32(family.number), 3: first, 5: port, 7: NATRangeFlag.address | NATRangeFlag.port])
   }
 
   static func destinationAddressNAT(_ family: IPFamily) -> Self {
     let destination: UInt32 = 1
-    return Self("nat", [1: destination, 2: UInt32(family.number), 3: first, 7: NAT.address])
+    return Self("nat", [1: destination, 2: UInt32(family.number), 3: first, 7: NATRangeFlag.address])
   }
 
   static func sourceNAT(_ family: IPFamily) -> Self {
     let source: UInt32 = 0
     return Self(
-      "nat", [1: source, 2: UInt32(family.number), 3: first, 7: NAT.address | NAT.randomPort])
+      "nat", [1: source, 2: UInt32(family.number), 3: first, 7: NATRangeFlag.address | NATRangeFlag.randomPort])
   }
 
-  static var masquerade: Self { Self("masq", [1: NAT.randomPort]) }
+  static var masquerade: Self { Self("masq", [1: NATRangeFlag.randomPort]) }
 
   static var reset: Self {
     let withReset: UInt32 = 1
     return Self("reject", [1: withReset])
   }
 
-  static func portUnreachable(_ family: IPFamily) -> Self {
+  static func rejectPortUnreachable(_ family: IPFamily) -> Self {
     let (withICMP, code): (UInt32, UInt8) = (0, family == .v4 ? 3 : 4)
     return Self("reject", [1: withICMP], [.init(2, number: code)])
   }
@@ -215,7 +215,7 @@ struct NFTExpression {
 
 extension IPFamily {
   /// Returns the byte offset of an address in the IP header.
-  func offset(of side: NFTExpression.Side) -> UInt32 {
+  func addressOffset(of side: NFTExpression.AddressSide) -> UInt32 {
     let source: UInt32 = self == .v4 ? 12 : 8
     return side == .source ? source : source + UInt32(addressBytes)
   }

@@ -25,15 +25,15 @@ public struct NFTListing {
       guard fields[type: NetlinkAttribute.tableName]?.text == table else { continue }
       let type = NFTMessageType(rawValue: reply.type)
       if type == .newTable {
-        hasFlags = try fields[type: Self.tableFlagsField]?.word() ?? 0 != 0
-      } else if type == .newSet, let name = fields[type: NFTSet.Field.name] {
+        hasFlags = try fields[type: Self.tableFlagsField]?.bigEndianUInt32() ?? 0 != 0
+      } else if type == .newSet, let name = fields[type: NFTSet.AttributeType.name] {
         // An anonymous set belongs to a rule and is deleted with it.
-        let flags = try fields[type: NFTSet.Field.flags]?.word() ?? 0
+        let flags = try fields[type: NFTSet.AttributeType.flags]?.bigEndianUInt32() ?? 0
         if flags & NFTSet.Flag.anonymous == 0 { sets[name.text] = fields }
-      } else if type == .newChain, let name = fields[type: NFTChain.Field.name] {
+      } else if type == .newChain, let name = fields[type: NFTChain.AttributeType.name] {
         chains[name.text] = fields
-      } else if type == .newRule, let chain = fields[type: NFTChain.RuleField.chain] {
-        let expressions = try fields[type: NFTChain.RuleField.expressions]?.nested() ?? []
+      } else if type == .newRule, let chain = fields[type: NFTChain.RuleAttributeType.chain] {
+        let expressions = try fields[type: NFTChain.RuleAttributeType.expressions]?.nestedAttributes() ?? []
         rules[chain.text, default: []].append(expressions)
       }
     }
@@ -46,14 +46,14 @@ public struct NFTListing {
   /// - Throws: An error if the kernel's attributes cannot be read.
   public func changes(toward layout: NFTLayout) throws(NetlinkError) -> [NFTChange]? {
     if hasFlags { return nil }
-    for set in layout.sets where try sets[set.name]?.matches(set.declaration(family)) == false {
+    for set in layout.sets where try sets[set.name]?.includesAll(set.declarationAttributes(family)) == false {
       return nil
     }
     var intact: Set<String> = []
     for chain in layout.chains {
       guard let actual = chains[chain.name] else { continue }
-      let hasHook = actual[type: NFTChain.Field.hook] != nil
-      guard hasHook == (chain.entry != .jump), try actual.matches(chain.declaration) else {
+      let hasHook = actual[type: NFTChain.AttributeType.hook] != nil
+      guard hasHook == (chain.entry != .jump), try actual.includesAll(chain.declaration) else {
         return nil
       }
       if try hasRules(of: chain) { intact.insert(chain.name) }
@@ -68,7 +68,7 @@ public struct NFTListing {
     let desired = chain.rules.map { $0.flatMap { $0.expressions(family) } }
     guard actual.map(\.count) == desired.map(\.count) else { return false }
     for (actual, desired) in zip(actual.joined(), desired.joined()) {
-      guard try actual.nested().matches(desired.attributes) else { return false }
+      guard try actual.nestedAttributes().includesAll(desired.attributes) else { return false }
     }
     return true
   }

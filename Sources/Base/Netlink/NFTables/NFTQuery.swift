@@ -16,39 +16,39 @@ public enum NFTQuery {
   private static let generationField: UInt16 = 1
 
   /// Returns a request for a table. It fails with `Errno.notFound` if the table does not exist.
-  public static func table(named name: String, family: IPFamily) -> NetlinkMessage {
-    request(.getTable, table: name, family, flags: [])
+  public static func tableRequest(named name: String, family: IPFamily) -> NetlinkMessage {
+    makeRequest(.getTable, table: name, family, flags: [])
   }
 
   /// Dumps a table's sets, chains and rules, for an `NFTListing`.
-  public static func layout(of table: String, family: IPFamily) -> [NetlinkMessage] {
-    [.getSet, .getChain, .getRule].map { request($0, table: table, family, flags: .dump) }
+  public static func layoutRequests(of table: String, family: IPFamily) -> [NetlinkMessage] {
+    [.getSet, .getChain, .getRule].map { makeRequest($0, table: table, family, flags: .dump) }
   }
 
-  public static func elements(of set: String, in table: String, family: IPFamily) -> NetlinkMessage
+  public static func elementsRequest(of set: String, in table: String, family: IPFamily) -> NetlinkMessage
   {
-    request(
-      .getElements, table: table, family, flags: .dump, [.init(NFTElement.Field.listSet, text: set)]
+    makeRequest(
+      .getElements, table: table, family, flags: .dump, [.init(NFTElement.AttributeType.listSet, text: set)]
     )
   }
 
   /// The request for the ruleset generation, which increases by one with each transaction on any
   /// table in the namespace.
   public static var generation: NetlinkMessage {
-    NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.header(nil))
+    NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.encodeHeader(nil))
   }
 
   public static func generation(in reply: NetlinkMessage) throws(NetlinkError) -> UInt32 {
     guard let field = try reply.nftFields()[type: generationField] else { throw .malformed }
-    return try field.word()
+    return try field.bigEndianUInt32()
   }
 
-  private static func request(
+  private static func makeRequest(
     _ type: NFTMessageType, table: String, _ family: IPFamily, flags: NetlinkMessage.Flags,
     _ fields: [NetlinkAttribute] = []
   ) -> NetlinkMessage {
     NetlinkMessage(
-      type: type.rawValue, flags: flags, header: Netfilter.header(family),
+      type: type.rawValue, flags: flags, header: Netfilter.encodeHeader(family),
       [.init(NetlinkAttribute.tableName, text: table)] + fields)
   }
 }

@@ -11,7 +11,7 @@ public struct NFTSet: Hashable, Sendable {
   public let isDynamic: Bool
 
   /// The kernel's `NFTA_SET_` numbers.
-  enum Field {
+  enum AttributeType {
     static let name: UInt16 = 2
     static let flags: UInt16 = 3
     static let keyType: UInt16 = 4
@@ -37,7 +37,7 @@ public struct NFTSet: Hashable, Sendable {
     isDynamic: Bool = false
   ) {
     precondition(
-      max(key.words(.v6), value.words(.v6)) <= NFTTuple.countMax, "too many fields for a tuple")
+      max(key.registerCount(.v6), value.registerCount(.v6)) <= NFTTuple.countMax, "too many fields for a tuple")
     self.name = name
     self.key = key
     self.value = value
@@ -45,22 +45,22 @@ public struct NFTSet: Hashable, Sendable {
     self.isDynamic = isDynamic
   }
 
-  func declaration(_ family: IPFamily) -> [NetlinkAttribute] {
+  func declarationAttributes(_ family: IPFamily) -> [NetlinkAttribute] {
     var flags = isDynamic ? Flag.dynamic | Flag.timeout : 0
     var fields: [NetlinkAttribute] = [
-      .init(Field.name, text: name),
-      .init(Field.keyType, word: NFTTypeMetadata.type(of: key, family)),
-      .init(Field.keyLength, word: 4 * key.words(family)),
+      .init(AttributeType.name, text: name),
+      .init(AttributeType.keyType, word: NFTTypeMetadata.concatenatedType(of: key, family)),
+      .init(AttributeType.keyLength, word: 4 * key.registerCount(family)),
     ]
     if !value.isEmpty {
       flags |= Flag.map
-      fields.append(.init(Field.valueType, word: NFTTypeMetadata.type(of: value, family)))
-      fields.append(.init(Field.valueLength, word: 4 * value.words(family)))
+      fields.append(.init(AttributeType.valueType, word: NFTTypeMetadata.concatenatedType(of: value, family)))
+      fields.append(.init(AttributeType.valueLength, word: 4 * value.registerCount(family)))
     }
     if let capacity {
       fields.append(
-        .init(Field.description, nesting: [.init(Field.descriptionSize, word: capacity)]))
+        .init(AttributeType.description, nesting: [.init(AttributeType.descriptionSize, word: capacity)]))
     }
-    return fields + [.init(Field.flags, word: flags)]
+    return fields + [.init(AttributeType.flags, word: flags)]
   }
 }

@@ -7,47 +7,47 @@ extension NFTStatement {
   /// and a ruleset that it has saved and reloaded does not count as changed.
   func expressions(_ family: IPFamily) -> [NFTExpression] {
     switch self {
-    case .within(let field, let range): field.comparison(.equal, range)
-    case .outside(let field, let range): field.comparison(.unequal, range)
+    case .within(let field, let range): field.comparisonExpressions(.equal, range)
+    case .outside(let field, let range): field.comparisonExpressions(.unequal, range)
     case .transport(let transport):
-      [NFTField.transport.load(family), .compare(.equal, transport.rawValue)]
+      [NFTField.transport.loadExpression(family), .compare(.equal, transport.rawValue)]
     case .icmpType(let type):
       [
-        NFTField.transport.load(family), .compare(.equal, UInt8(family == .v4 ? 1 : 58)),
-        .payload(.transport, offset: 0, count: 1, into: 0), .compare(.equal, type),
+        NFTField.transport.loadExpression(family), .compare(.equal, UInt8(family == .v4 ? 1 : 58)),
+        .loadPayload(.transport, offset: 0, count: 1, into: 0), .compare(.equal, type),
       ]
     case .destinationPort(let port):
-      [NFTField.destinationPort.load(family), .compare(.equal, port.byteSwapped)]
+      [NFTField.destinationPort.loadExpression(family), .compare(.equal, port.byteSwapped)]
     case .destinationPorts(let ports):
       [
-        NFTField.destinationPort.load(family), .compare(.atLeast, ports.lowerBound.byteSwapped),
+        NFTField.destinationPort.loadExpression(family), .compare(.atLeast, ports.lowerBound.byteSwapped),
         .compare(.atMost, ports.upperBound.byteSwapped),
       ]
     case .connection(let state):
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
-    case .destinationIsLocal: [.routeKind(of: .destination), .isLocalRoute]
-    case .sourceIsLocal: [.routeKind(of: .source), .isLocalRoute]
-    case .isMember(let key, let set): key.loads(family) + [.lookUp(in: set)]
+    case .destinationIsLocal: [.loadAddressType(of: .destination), .isLocalRoute]
+    case .sourceIsLocal: [.loadAddressType(of: .source), .isLocalRoute]
+    case .isMember(let key, let set): key.loadExpressions(family) + [.lookUp(in: set)]
     case .updateElement(let key, let value, let set, let seconds):
-      (key + value).loads(family) + [.change(set, .update, seconds: seconds, family)]
+      (key + value).loadExpressions(family) + [.modifySet(set, .update, seconds: seconds, family)]
     case .exceeds(let key, let rate, let burst, let set):
-      key.loads(family) + [
-        .change(set, .update, seconds: 60, family, evaluating: .rateExceeds(rate, burst: burst))
+      key.loadExpressions(family) + [
+        .modifySet(set, .update, seconds: 60, family, evaluating: .rateExceeds(rate, burst: burst))
       ]
     case .deleteElement(let key, let set):
       // The kernel requires a value for a map, although it ignores the value.
-      (key + set.value).loads(family) + [.change(set, .delete, seconds: 0, family)]
+      (key + set.value).loadExpressions(family) + [.modifySet(set, .delete, seconds: 0, family)]
     case .rewriteDestination(let key, let map):
-      key.loads(family) + [.lookUp(in: map), .storeDestination(family)]
-    case .restoreDestination: [NFTField.originalAddress.load(family), .storeDestination(family)]
+      key.loadExpressions(family) + [.lookUp(in: map), .storeDestination(family)]
+    case .restoreDestination: [NFTField.originalAddress.loadExpression(family), .storeDestination(family)]
     case .translateDestination(let key, let map):
-      key.loads(family) + [.lookUp(in: map), .destinationNAT(family)]
+      key.loadExpressions(family) + [.lookUp(in: map), .destinationNAT(family)]
     case .keepDestination:
-      [NFTField.destinationAddress.load(family), .destinationAddressNAT(family)]
-    case .translateSource(let address): [.constant(address.octets), .sourceNAT(family)]
+      [NFTField.destinationAddress.loadExpression(family), .destinationAddressNAT(family)]
+    case .translateSource(let address): [.loadConstant(address.octets), .sourceNAT(family)]
     case .masquerade: [.masquerade]
     case .reset: [.reset]
-    case .reject: [.portUnreachable(family)]
+    case .reject: [.rejectPortUnreachable(family)]
     case .accept: [.verdict(.accept)]
     case .drop: [.verdict(.drop)]
     case .jump(let chain): [.verdict(.jump, chain: chain)]
@@ -64,47 +64,47 @@ extension NFTExpression {
 }
 
 extension NFTField {
-  fileprivate func load(_ family: IPFamily, into index: Int = 0, prefixBytes: Int? = nil)
+  fileprivate func loadExpression(_ family: IPFamily, into index: Int = 0, prefixBytes: Int? = nil)
     -> NFTExpression
   {
-    func address(_ side: NFTExpression.Side) -> NFTExpression {
+    func loadAddress(_ side: NFTExpression.AddressSide) -> NFTExpression {
       let count = prefixBytes ?? family.addressBytes
-      return .payload(.network, offset: family.offset(of: side), count: count, into: index)
+      return .loadPayload(.network, offset: family.addressOffset(of: side), count: count, into: index)
     }
     return switch self {
-    case .sourceAddress: address(.source)
-    case .destinationAddress: address(.destination)
-    case .transport: .meta(.transport, into: index)
-    case .destinationPort: .payload(.transport, offset: 2, count: 2, into: index)
+    case .sourceAddress: loadAddress(.source)
+    case .destinationAddress: loadAddress(.destination)
+    case .transport: .loadMeta(.transport, into: index)
+    case .destinationPort: .loadPayload(.transport, offset: 2, count: 2, into: index)
     case .originalAddress:
-      .original(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
-    case .originalPort: .original(.destinationPort, into: index)
+      .loadConntrackOriginal(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
+    case .originalPort: .loadConntrackOriginal(.destinationPort, into: index)
     case .randomNumber(let bound): .randomNumber(below: bound, into: index)
     }
   }
 
   /// A prefix of whole bytes needs no mask: only these bytes are compared.
-  fileprivate func comparison(_ relation: NFTExpression.Relation, _ range: IPRange)
+  fileprivate func comparisonExpressions(_ relation: NFTExpression.ComparisonOperator, _ range: IPRange)
     -> [NFTExpression]
   {
     let first = range.first.octets
     let (bytes, remainingBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
     if bytes > 0, remainingBits == 0 {
-      return [load(range.family, prefixBytes: bytes), .compare(relation, Array(first[..<bytes]))]
+      return [loadExpression(range.family, prefixBytes: bytes), .compare(relation, Array(first[..<bytes]))]
     }
-    return [load(range.family), .mask(range.mask.octets), .compare(relation, first)]
+    return [loadExpression(range.family), .mask(range.mask.octets), .compare(relation, first)]
   }
 }
 
 extension [NFTField] {
-  fileprivate func loads(_ family: IPFamily) -> [NFTExpression] {
-    enumerated().map { $1.load(family, into: self[..<$0].words(family)) }
+  fileprivate func loadExpressions(_ family: IPFamily) -> [NFTExpression] {
+    enumerated().map { $1.loadExpression(family, into: self[..<$0].registerCount(family)) }
   }
 }
 
 extension Sequence<NFTField> {
   /// Counts the registers that the fields fill.
-  func words(_ family: IPFamily) -> Int {
+  func registerCount(_ family: IPFamily) -> Int {
     reduce(0) { count, field in
       switch field {
       case .sourceAddress, .destinationAddress, .originalAddress: count + family.addressBytes / 4

@@ -23,50 +23,50 @@ public struct NFTTransaction {
 
   private mutating func write(_ change: NFTChange) {
     switch change {
-    case .addTable: write(.newTable, .create) { _ in }
-    case .deleteTable: write(.deleteTable) { _ in }
+    case .addTable: writeMessage(.newTable, .create) { _ in }
+    case .deleteTable: writeMessage(.deleteTable) { _ in }
     case .addSet(let set):
       // The kernel requires an ID, although the rules refer to sets by name.
-      let id = NetlinkAttribute(NFTSet.Field.id, word: batch.count)
+      let id = NetlinkAttribute(NFTSet.AttributeType.id, word: batch.count)
       let userData = NetlinkAttribute(
-        NFTSet.Field.userData, bytes: NFTTypeMetadata.userData(of: set, family))
-      let fields = set.declaration(family) + [id, userData]
-      write(.newSet, [.create, .exclusive]) { $0.write(fields) }
-    case .deleteSet(let name): write(.deleteSet) { $0.attribute(NFTSet.Field.name, text: name) }
+        NFTSet.AttributeType.userData, bytes: NFTTypeMetadata.userData(of: set, family))
+      let fields = set.declarationAttributes(family) + [id, userData]
+      writeMessage(.newSet, [.create, .exclusive]) { $0.write(fields) }
+    case .deleteSet(let name): writeMessage(.deleteSet) { $0.writeAttribute(NFTSet.AttributeType.name, text: name) }
     case .addChain(let chain):
-      write(.newChain, [.create, .exclusive]) { $0.write(chain.declaration) }
+      writeMessage(.newChain, [.create, .exclusive]) { $0.write(chain.declaration) }
     case .deleteChain(let name):
-      write(.deleteChain) { $0.attribute(NFTChain.Field.name, text: name) }
+      writeMessage(.deleteChain) { $0.writeAttribute(NFTChain.AttributeType.name, text: name) }
     case .addRules(let chain):
       for rule in chain.rules { append(rule, to: chain.name) }
     case .deleteRules(let chain):
-      write(.deleteRule) { $0.attribute(NFTChain.RuleField.chain, text: chain) }
+      writeMessage(.deleteRule) { $0.writeAttribute(NFTChain.RuleAttributeType.chain, text: chain) }
     case .addElements(let elements, let set):
-      write(.newElements, [.create, .exclusive], elements, of: set)
+      writeElementMessages(.newElements, [.create, .exclusive], elements, of: set)
     case .deleteElements(let elements, let set):
-      write(.deleteElements, [], elements.map { NFTElement($0.key) }, of: set)
+      writeElementMessages(.deleteElements, [], elements.map { NFTElement($0.key) }, of: set)
     }
   }
 
   private mutating func append(_ rule: NFTRule, to chain: String) {
     let expressions = rule.flatMap { $0.expressions(family) }
-    write(.newRule, [.create, .append]) { writer in
-      writer.attribute(NFTChain.RuleField.chain, text: chain)
-      writer.nest(NFTChain.RuleField.expressions) { list in
+    writeMessage(.newRule, [.create, .append]) { writer in
+      writer.writeAttribute(NFTChain.RuleAttributeType.chain, text: chain)
+      writer.writeNested(NFTChain.RuleAttributeType.expressions) { list in
         for expression in expressions {
-          list.nest(NetlinkAttribute.listItem) { $0.write(expression.attributes) }
+          list.writeNested(NetlinkAttribute.listItem) { $0.write(expression.attributes) }
         }
       }
     }
   }
 
-  private mutating func write(
+  private mutating func writeElementMessages(
     _ type: NFTMessageType, _ flags: NetlinkMessage.Flags, _ elements: [NFTElement], of set: String
   ) {
     for start in stride(from: 0, to: elements.count, by: Self.listElementsMax) {
-      write(type, flags) { writer in
-        writer.attribute(NFTElement.Field.listSet, text: set)
-        writer.nest(NFTElement.Field.listElements) { list in
+      writeMessage(type, flags) { writer in
+        writer.writeAttribute(NFTElement.AttributeType.listSet, text: set)
+        writer.writeNested(NFTElement.AttributeType.listElements) { list in
           for element in elements[start...].prefix(Self.listElementsMax) {
             element.write(to: &list)
           }
@@ -75,13 +75,13 @@ public struct NFTTransaction {
     }
   }
 
-  private mutating func write(
+  private mutating func writeMessage(
     _ type: NFTMessageType, _ flags: NetlinkMessage.Flags = [],
     _ fields: (inout NetlinkWriter) -> Void
   ) {
     batch.add(type: type.rawValue, flags: flags) { [table, family] writer in
-      writer.buffer.write(Netfilter.header(family))
-      writer.attribute(NetlinkAttribute.tableName, text: table)
+      writer.buffer.write(Netfilter.encodeHeader(family))
+      writer.writeAttribute(NetlinkAttribute.tableName, text: table)
       fields(&writer)
     }
   }

@@ -13,7 +13,7 @@ enum NFTTypeMetadata {
     case port = 13
   }
 
-  private enum Kind: UInt32 {
+  private enum ExpressionKind: UInt32 {
     case payload = 7
     case meta = 9
     case concatenation = 13
@@ -21,7 +21,7 @@ enum NFTTypeMetadata {
   }
 
   /// The type of a concatenation has six bits for each of its fields.
-  static func type(of fields: [NFTField], _ family: IPFamily) -> UInt32 {
+  static func concatenatedType(of fields: [NFTField], _ family: IPFamily) -> UInt32 {
     fields.reduce(0) { $0 << 6 | dataType(of: $1, family).rawValue }
   }
 
@@ -31,10 +31,10 @@ enum NFTTypeMetadata {
     let (valueOrder, keyExpression, valueExpression): (UInt8, UInt8, UInt8) = (1, 3, 4)
     let bigEndian: UInt32 = 2
     guard (set.key + set.value).contains(where: { dataType(of: $0, family) == .integer }) else {
-      return Bytes(tlv(valueOrder, bytes(of: bigEndian)))
+      return Bytes(encodeTLV(valueOrder, bytes(of: bigEndian)))
     }
-    let value = set.value.isEmpty ? [] : tlv(valueExpression, expression(for: set.value, family))
-    return Bytes(tlv(keyExpression, expression(for: set.key, family)) + value)
+    let value = set.value.isEmpty ? [] : encodeTLV(valueExpression, encodeExpression(for: set.value, family))
+    return Bytes(encodeTLV(keyExpression, encodeExpression(for: set.key, family)) + value)
   }
 
   private static func dataType(of field: NFTField, _ family: IPFamily) -> DataType {
@@ -47,32 +47,32 @@ enum NFTTypeMetadata {
     }
   }
 
-  private static func expression(for fields: [NFTField], _ family: IPFamily) -> [UInt8] {
+  private static func encodeExpression(for fields: [NFTField], _ family: IPFamily) -> [UInt8] {
     let transportHeader: UInt32 = 11
     let (ipHeader, source): (UInt32, UInt32) = family == .v4 ? (12, 11) : (13, 8)
     let parts = fields.map { field in
-      let (kind, arguments): (Kind, [UInt32]) =
+      let (kind, arguments): (ExpressionKind, [UInt32]) =
         switch field {
         case .sourceAddress: (.payload, [ipHeader, source])
         case .destinationAddress, .originalAddress: (.payload, [ipHeader, source + 1])
         case .destinationPort, .originalPort: (.payload, [transportHeader, 2])
-        case .transport: (.meta, [NFTExpression.Meta.transport.rawValue])
+        case .transport: (.meta, [NFTExpression.MetaKey.transport.rawValue])
         case .randomNumber(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
         }
-      return expression(kind, arguments.map(bytes))
+      return encodeExpression(kind, arguments.map(bytes))
     }
-    return parts.count == 1 ? parts[0] : expression(.concatenation, parts)
+    return parts.count == 1 ? parts[0] : encodeExpression(.concatenation, parts)
   }
 
-  private static func expression(_ kind: Kind, _ arguments: [[UInt8]]) -> [UInt8] {
-    numbered([bytes(of: kind.rawValue), numbered(arguments)])
+  private static func encodeExpression(_ kind: ExpressionKind, _ arguments: [[UInt8]]) -> [UInt8] {
+    encodeIndexedTLVs([bytes(of: kind.rawValue), encodeIndexedTLVs(arguments)])
   }
 
-  private static func numbered(_ values: [[UInt8]]) -> [UInt8] {
-    values.enumerated().flatMap { tlv(UInt8($0), $1) }
+  private static func encodeIndexedTLVs(_ values: [[UInt8]]) -> [UInt8] {
+    values.enumerated().flatMap { encodeTLV(UInt8($0), $1) }
   }
 
-  private static func tlv(_ type: UInt8, _ value: [UInt8]) -> [UInt8] {
+  private static func encodeTLV(_ type: UInt8, _ value: [UInt8]) -> [UInt8] {
     [type, UInt8(value.count)] + value
   }
 

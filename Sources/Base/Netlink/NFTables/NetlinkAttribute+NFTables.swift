@@ -13,7 +13,7 @@ extension NetlinkAttribute {
     self.init(type, number: UInt32(truncatingIfNeeded: word).byteSwapped)
   }
 
-  func word() throws(NetlinkError) -> UInt32 { UInt32(bigEndian: try number()) }
+  func bigEndianUInt32() throws(NetlinkError) -> UInt32 { UInt32(bigEndian: try number()) }
 }
 
 extension [NetlinkAttribute] {
@@ -21,14 +21,14 @@ extension [NetlinkAttribute] {
   ///
   /// A byte comparison does not work: the kernel reorders attributes, omits zeros, and adds handles
   /// and defaults that differ between versions.
-  func matches(_ written: [NetlinkAttribute]) throws(NetlinkError) -> Bool {
+  func includesAll(_ written: [NetlinkAttribute]) throws(NetlinkError) -> Bool {
     for expected in written {
       let number = expected.type & ~NetlinkAttribute.nestedFlag
       let isMatch =
         switch self[type: number] {
         case nil: expected.value.array.allSatisfy { $0 == 0 }
         case let found? where number == expected.type: found.value == expected.value
-        case let nest?: try nest.nested().matches(expected.nested())
+        case let nest?: try nest.nestedAttributes().includesAll(expected.nestedAttributes())
         }
       guard isMatch else { return false }
     }

@@ -38,7 +38,7 @@ public struct LinkAddress: Equatable, Sendable {
   /// Returns the notification group for address changes, such as `RTNLGRP_IPV4_IFADDR`.
   public static func notificationGroup(_ family: IPFamily) -> UInt32 { family == .v4 ? 5 : 9 }
 
-  public static func list(_ family: IPFamily) -> NetlinkMessage {
+  public static func listRequest(_ family: IPFamily) -> NetlinkMessage {
     // struct ifaddrmsg
     let header = [family.number] + [UInt8](repeating: 0, count: headerBytes - 1)
     return NetlinkMessage(type: getRequest, flags: .dump, header: Bytes(header))

@@ -18,14 +18,14 @@ public struct Neighbour: Hashable, Sendable {
     case forwarding = 7
   }
 
-  private enum Request {
+  private enum MessageType {
     static let new: UInt16 = 28
     static let delete: UInt16 = 29
     static let get: UInt16 = 30
   }
 
   /// The kernel's `NDA_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let address: UInt16 = 1
     static let hardwareAddress: UInt16 = 2
   }
@@ -48,8 +48,8 @@ public struct Neighbour: Hashable, Sendable {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
     guard let table = Table(rawValue: header[0]), header[8] & Self.permanentState != 0,
-      let address = fields[type: Field.address], [4, 16].contains(address.value.count),
-      let hardware = fields[type: Field.hardwareAddress]
+      let address = fields[type: AttributeType.address], [4, 16].contains(address.value.count),
+      let hardware = fields[type: AttributeType.hardwareAddress]
     else { return nil }
     self.init(
       table, address: try address.address(), hardwareAddress: hardware.value.array,
@@ -57,18 +57,18 @@ public struct Neighbour: Hashable, Sendable {
   }
 
   /// Dumps a table's entries for all devices.
-  public static func list(_ table: Table) -> NetlinkMessage {
+  public static func listRequest(_ table: Table) -> NetlinkMessage {
     let header = [table.rawValue] + [UInt8](repeating: 0, count: headerBytes - 1)
-    return NetlinkMessage(type: Request.get, flags: .dump, header: Bytes(header))
+    return NetlinkMessage(type: MessageType.get, flags: .dump, header: Bytes(header))
   }
 
-  public var replacement: NetlinkMessage { request(Request.new, [.create, .replace]) }
+  public var replacement: NetlinkMessage { makeRequest(MessageType.new, [.create, .replace]) }
 
   /// The request that deletes the entry. It fails with `Errno.notFound` if the entry does not
   /// exist.
-  public var deletion: NetlinkMessage { request(Request.delete, []) }
+  public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
-  private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
+  private func makeRequest(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
     // struct ndmsg
     var header = ByteBuffer()
     header.write([table.rawValue, 0, 0, 0])
@@ -77,8 +77,8 @@ public struct Neighbour: Hashable, Sendable {
     return NetlinkMessage(
       type: type, flags: flags, header: header.take(),
       [
-        .init(Field.address, address: address),
-        .init(Field.hardwareAddress, bytes: Bytes(hardwareAddress)),
+        .init(AttributeType.address, address: address),
+        .init(AttributeType.hardwareAddress, bytes: Bytes(hardwareAddress)),
       ])
   }
 }

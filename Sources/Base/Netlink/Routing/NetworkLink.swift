@@ -9,7 +9,7 @@ public struct NetworkLink: Equatable, Sendable {
   /// Nil for other kinds of devices.
   public let vxlan: VXLANSettings?
 
-  private enum Request {
+  private enum MessageType {
     static let newLink: UInt16 = 16
     static let deleteLink: UInt16 = 17
     static let getLink: UInt16 = 18
@@ -18,7 +18,7 @@ public struct NetworkLink: Equatable, Sendable {
   }
 
   /// The kernel's `IFLA_` numbers, and those nested within them.
-  private enum Field {
+  private enum AttributeType {
     static let hardwareAddress: UInt16 = 1
     static let name: UInt16 = 3
     static let mtu: UInt16 = 4
@@ -42,97 +42,97 @@ public struct NetworkLink: Equatable, Sendable {
   /// Decodes the reply to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
-    guard let mtu = fields[type: Field.mtu] else { throw .malformed }
+    guard let mtu = fields[type: AttributeType.mtu] else { throw .malformed }
     self.mtu = try mtu.number()
     index = try message.payload.number(at: 4)
     isUp = try message.payload.number(UInt32.self, at: 8) & Self.upFlag != 0
-    hardwareAddress = fields[type: Field.hardwareAddress]?.value.array ?? []
-    let info = try fields[type: Field.info]?.nested() ?? []
-    let isVXLAN = info[type: Field.infoKind]?.text == "vxlan"
-    vxlan = isVXLAN ? try VXLANSettings(info[type: Field.infoData]?.nested() ?? []) : nil
+    hardwareAddress = fields[type: AttributeType.hardwareAddress]?.value.array ?? []
+    let info = try fields[type: AttributeType.info]?.nestedAttributes() ?? []
+    let isVXLAN = info[type: AttributeType.infoKind]?.text == "vxlan"
+    vxlan = isVXLAN ? try VXLANSettings(info[type: AttributeType.infoData]?.nestedAttributes() ?? []) : nil
   }
 
-  public static func find(named name: String) -> NetlinkMessage {
-    NetlinkMessage(type: Request.getLink, header: header(), [.init(Field.name, text: name)])
+  public static func getRequest(named name: String) -> NetlinkMessage {
+    NetlinkMessage(type: MessageType.getLink, header: header(), [.init(AttributeType.name, text: name)])
   }
 
-  public static func find(index: UInt32) -> NetlinkMessage {
-    NetlinkMessage(type: Request.getLink, header: header(index: index))
+  public static func getRequest(index: UInt32) -> NetlinkMessage {
+    NetlinkMessage(type: MessageType.getLink, header: header(index: index))
   }
 
   /// Returns a request that creates a veth pair, with both ends down. The peer is created in the
   /// network namespace of the descriptor `peerNamespace`, which must be open when the request is
   /// sent.
-  public static func addVeth(
+  public static func addVethRequest(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32, peer: String, peerNamespace: Int32
   ) -> NetlinkMessage {
     let peerFields: [NetlinkAttribute] = [
-      .init(Field.name, text: peer), .init(Field.mtu, number: mtu),
-      .init(Field.namespace, number: peerNamespace),
+      .init(AttributeType.name, text: peer), .init(AttributeType.mtu, number: mtu),
+      .init(AttributeType.namespace, number: peerNamespace),
     ]
     let peerLink = Bytes(joining: [header(), peerFields.encoded])
-    return add(
+    return addLinkRequest(
       "veth", named: name, hardwareAddress: hardwareAddress, mtu: mtu,
-      settings: [.init(Field.vethPeer, bytes: peerLink)])
+      settings: [.init(AttributeType.vethPeer, bytes: peerLink)])
   }
 
   /// Returns a request that creates a bridge, which is down. Without an explicit hardware address,
   /// the address would change with its ports.
-  public static func addBridge(
+  public static func addBridgeRequest(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32
   ) -> NetlinkMessage {
-    add("bridge", named: name, hardwareAddress: hardwareAddress, mtu: mtu)
+    addLinkRequest("bridge", named: name, hardwareAddress: hardwareAddress, mtu: mtu)
   }
 
   /// Returns a request that creates a VXLAN device, which is down.
-  public static func addVXLAN(
+  public static func addVXLANRequest(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32, _ settings: VXLANSettings
   ) -> NetlinkMessage {
-    add("vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
+    addLinkRequest("vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
   }
 
-  public static func join(index: UInt32, bridge: UInt32) -> NetlinkMessage {
+  public static func joinBridgeRequest(index: UInt32, bridge: UInt32) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.newLink, header: header(index: index), [.init(Field.bridge, number: bridge)])
+      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.bridge, number: bridge)])
   }
 
   /// Returns a request that lets a bridge send a packet back through the port on which it arrived.
-  public static func allowHairpin(index: UInt32) -> NetlinkMessage {
+  public static func enableHairpinRequest(index: UInt32) -> NetlinkMessage {
     let port = NetlinkAttribute(
-      Field.infoPortData, nesting: [.init(Field.portHairpin, number: UInt8(1))])
+      AttributeType.infoPortData, nesting: [.init(AttributeType.portHairpin, number: UInt8(1))])
     return NetlinkMessage(
-      type: Request.newLink, header: header(index: index), [.init(Field.info, nesting: [port])])
+      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.info, nesting: [port])])
   }
 
-  public static func setUp(index: UInt32) -> NetlinkMessage {
-    NetlinkMessage(type: Request.newLink, header: header(index: index, setting: upFlag))
+  public static func linkUpRequest(index: UInt32) -> NetlinkMessage {
+    NetlinkMessage(type: MessageType.newLink, header: header(index: index, setting: upFlag))
   }
 
-  public static func setMTU(_ mtu: UInt32, index: UInt32) -> NetlinkMessage {
+  public static func setMTURequest(_ mtu: UInt32, index: UInt32) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.newLink, header: header(index: index), [.init(Field.mtu, number: mtu)])
+      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.mtu, number: mtu)])
   }
 
   /// Returns a request that deletes a device with its peer, addresses and routes. It fails with
   /// `Errno.noDevice` if the device does not exist.
-  public static func delete(named name: String) -> NetlinkMessage {
-    NetlinkMessage(type: Request.deleteLink, header: header(), [.init(Field.name, text: name)])
+  public static func deleteRequest(named name: String) -> NetlinkMessage {
+    NetlinkMessage(type: MessageType.deleteLink, header: header(), [.init(AttributeType.name, text: name)])
   }
 
-  public static func addAddress(
+  public static func addAddressRequest(
     _ address: IPAddress, prefixLength: UInt8, scope: NetworkRoute.Scope, index: UInt32
   ) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.newAddress, flags: [.create, .exclusive],
+      type: MessageType.newAddress, flags: [.create, .exclusive],
       header: addressHeader(address.family, prefixLength, scope, index),
       [.init(LinkAddress.localField, address: address)])
   }
 
   /// Returns a request that fails with `Errno.addressUnavailable` if the device does not have the
   /// address.
-  public static func removeAddress(_ entry: LinkAddress) -> NetlinkMessage {
+  public static func removeAddressRequest(_ entry: LinkAddress) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.deleteAddress,
+      type: MessageType.deleteAddress,
       header: addressHeader(entry.address.family, entry.prefixLength, .global, entry.linkIndex),
       [.init(LinkAddress.localField, address: entry.address)])
   }
@@ -149,19 +149,19 @@ public struct NetworkLink: Equatable, Sendable {
     return header.take()
   }
 
-  private static func add(
+  private static func addLinkRequest(
     _ kind: String, named name: String, hardwareAddress: [UInt8], mtu: UInt32,
     settings: [NetlinkAttribute] = []
   ) -> NetlinkMessage {
     let info: [NetlinkAttribute] = [
-      .init(Field.infoKind, text: kind), .init(Field.infoData, nesting: settings),
+      .init(AttributeType.infoKind, text: kind), .init(AttributeType.infoData, nesting: settings),
     ]
     return NetlinkMessage(
-      type: Request.newLink, flags: [.create, .exclusive], header: header(),
+      type: MessageType.newLink, flags: [.create, .exclusive], header: header(),
       [
-        .init(Field.name, text: name), .init(Field.mtu, number: mtu),
-        .init(Field.hardwareAddress, bytes: Bytes(hardwareAddress)),
-        .init(Field.info, nesting: info),
+        .init(AttributeType.name, text: name), .init(AttributeType.mtu, number: mtu),
+        .init(AttributeType.hardwareAddress, bytes: Bytes(hardwareAddress)),
+        .init(AttributeType.info, nesting: info),
       ])
   }
 

@@ -33,14 +33,14 @@ public struct NetworkRoute: Hashable, Sendable {
     case host = 254
   }
 
-  private enum Request {
+  private enum MessageType {
     static let new: UInt16 = 24
     static let delete: UInt16 = 25
     static let get: UInt16 = 26
   }
 
   /// The kernel's `RTA_` numbers, and those nested within them.
-  private enum Field {
+  private enum AttributeType {
     static let destination: UInt16 = 1
     static let link: UInt16 = 4
     static let gateway: UInt16 = 5
@@ -84,14 +84,14 @@ public struct NetworkRoute: Hashable, Sendable {
     table = header[4]
     origin = header[5]
     isOnLink = header[8] & Self.onLinkFlag != 0
-    source = try fields[type: Field.source]?.address()
-    destination = try fields[type: Field.destination]?.address() ?? IPAddress(family, bits: 0)
+    source = try fields[type: AttributeType.source]?.address()
+    destination = try fields[type: AttributeType.destination]?.address() ?? IPAddress(family, bits: 0)
     guard prefixLength <= destination.family.addressBits else { throw .malformed }
-    gateway = try fields[type: Field.gateway]?.address()
+    gateway = try fields[type: AttributeType.gateway]?.address()
     // IPv6 reports `lo` as the link of an unreachable route.
-    linkIndex = kind == .unreachable ? nil : try fields[type: Field.link]?.number(UInt32.self)
-    metric = try fields[type: Field.priority]?.number(UInt32.self)
-    mtu = try fields[type: Field.metrics]?.nested()[type: Field.metricsMTU]?.number(UInt32.self)
+    linkIndex = kind == .unreachable ? nil : try fields[type: AttributeType.link]?.number(UInt32.self)
+    metric = try fields[type: AttributeType.priority]?.number(UInt32.self)
+    mtu = try fields[type: AttributeType.metrics]?.nestedAttributes()[type: AttributeType.metricsMTU]?.number(UInt32.self)
   }
 
   public var range: IPRange { IPRange(destination, prefixLength: prefixLength) }
@@ -100,27 +100,27 @@ public struct NetworkRoute: Hashable, Sendable {
   public var isAutomatic: Bool { origin == Self.kernelOrigin }
 
   /// Returns a request for the route to an address. No packet is sent to the address.
-  public static func find(to address: IPAddress) -> NetlinkMessage {
+  public static func lookupRequest(to address: IPAddress) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.get, header: header([address.family.number, address.family.addressBits]),
-      [.init(Field.destination, address: address)])
+      type: MessageType.get, header: paddedHeader([address.family.number, address.family.addressBits]),
+      [.init(AttributeType.destination, address: address)])
   }
 
   /// Dumps the routes of all tables.
-  public static func list(_ family: IPFamily) -> NetlinkMessage {
-    NetlinkMessage(type: Request.get, flags: .dump, header: header([family.number]))
+  public static func listRequest(_ family: IPFamily) -> NetlinkMessage {
+    NetlinkMessage(type: MessageType.get, flags: .dump, header: paddedHeader([family.number]))
   }
 
   /// The request that adds the route. It fails with `Errno.exists` if a route has the same
   /// destination and metric.
-  public var addition: NetlinkMessage { request(Request.new, [.create, .exclusive]) }
+  public var addition: NetlinkMessage { makeRequest(MessageType.new, [.create, .exclusive]) }
 
   /// The request that adds the route, and replaces any route with the same destination and metric.
-  public var replacement: NetlinkMessage { request(Request.new, [.create, .replace]) }
+  public var replacement: NetlinkMessage { makeRequest(MessageType.new, [.create, .replace]) }
 
   /// The request that deletes the route. It fails with `Errno.noProcess` if the route does not
   /// exist.
-  public var deletion: NetlinkMessage { request(Request.delete, []) }
+  public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
   private var scope: Scope {
     switch kind {
@@ -130,13 +130,13 @@ public struct NetworkRoute: Hashable, Sendable {
     }
   }
 
-  private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
-    var fields = [NetlinkAttribute(Field.destination, address: destination)]
-    if let gateway { fields.append(.init(Field.gateway, address: gateway)) }
-    if let source { fields.append(.init(Field.source, address: source)) }
-    if let metric { fields.append(.init(Field.priority, number: metric)) }
-    if let linkIndex { fields.append(.init(Field.link, number: linkIndex)) }
-    let header = Self.header([
+  private func makeRequest(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
+    var fields = [NetlinkAttribute(AttributeType.destination, address: destination)]
+    if let gateway { fields.append(.init(AttributeType.gateway, address: gateway)) }
+    if let source { fields.append(.init(AttributeType.source, address: source)) }
+    if let metric { fields.append(.init(AttributeType.priority, number: metric)) }
+    if let linkIndex { fields.append(.init(AttributeType.link, number: linkIndex)) }
+    let header = Self.paddedHeader([
       destination.family.number, prefixLength, 0, 0, table, origin, scope.rawValue, kind.rawValue,
       isOnLink ? Self.onLinkFlag : 0,
     ])
@@ -144,7 +144,7 @@ public struct NetworkRoute: Hashable, Sendable {
   }
 
   /// Pads the given prefix of a struct rtmsg with zeros.
-  private static func header(_ start: [UInt8]) -> Bytes {
+  private static func paddedHeader(_ start: [UInt8]) -> Bytes {
     Bytes(start + [UInt8](repeating: 0, count: headerBytes - start.count))
   }
 }

@@ -14,14 +14,14 @@ public struct RoutingRule: Hashable, Sendable {
     case to(IPEndpoint, IPProtocol)
   }
 
-  private enum Request {
+  private enum MessageType {
     static let new: UInt16 = 32
     static let delete: UInt16 = 33
     static let get: UInt16 = 34
   }
 
   /// The kernel's `FRA_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let destination: UInt16 = 1
     static let source: UInt16 = 2
     static let priority: UInt16 = 6
@@ -42,34 +42,34 @@ public struct RoutingRule: Hashable, Sendable {
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
-    if let source = try fields[type: Field.source]?.address() {
+    if let source = try fields[type: AttributeType.source]?.address() {
       guard header[2] <= source.family.addressBits else { throw .malformed }
       selector = .from(IPRange(source, prefixLength: header[2]))
-    } else if let address = try fields[type: Field.destination]?.address(),
-      let port = try fields[type: Field.destinationPorts]?.number(UInt16.self),
-      let number = try fields[type: Field.transport]?.number(UInt8.self),
+    } else if let address = try fields[type: AttributeType.destination]?.address(),
+      let port = try fields[type: AttributeType.destinationPorts]?.number(UInt16.self),
+      let number = try fields[type: AttributeType.transport]?.number(UInt8.self),
       let transport = IPProtocol(rawValue: number)
     {
       selector = .to(IPEndpoint(address, port: port), transport)
-    } else if let address = try fields[type: Field.destination]?.address() {
+    } else if let address = try fields[type: AttributeType.destination]?.address() {
       guard header[1] <= address.family.addressBits else { throw .malformed }
       selector = .toRange(IPRange(address, prefixLength: header[1]))
     } else {
       return nil
     }
     table = header[4]
-    priority = try fields[type: Field.priority]?.number(UInt32.self) ?? 0
+    priority = try fields[type: AttributeType.priority]?.number(UInt32.self) ?? 0
   }
 
-  public static func list(_ family: IPFamily) -> NetlinkMessage {
+  public static func listRequest(_ family: IPFamily) -> NetlinkMessage {
     let header = [family.number] + [UInt8](repeating: 0, count: headerBytes - 1)
-    return NetlinkMessage(type: Request.get, flags: .dump, header: Bytes(header))
+    return NetlinkMessage(type: MessageType.get, flags: .dump, header: Bytes(header))
   }
 
-  public var addition: NetlinkMessage { request(Request.new, [.create, .exclusive]) }
+  public var addition: NetlinkMessage { makeRequest(MessageType.new, [.create, .exclusive]) }
 
   /// The request that deletes the rule. It fails with `Errno.notFound` if the rule does not exist.
-  public var deletion: NetlinkMessage { request(Request.delete, []) }
+  public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
   private var family: IPFamily {
     switch selector {
@@ -78,22 +78,22 @@ public struct RoutingRule: Hashable, Sendable {
     }
   }
 
-  private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
+  private func makeRequest(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
     let prefixLengths: (destination: UInt8, source: UInt8)
     let fields: [NetlinkAttribute]
     switch selector {
     case .from(let senders):
       prefixLengths = (0, senders.prefixLength)
-      fields = [.init(Field.source, address: senders.first)]
+      fields = [.init(AttributeType.source, address: senders.first)]
     case .toRange(let range):
       prefixLengths = (range.prefixLength, 0)
-      fields = [.init(Field.destination, address: range.first)]
+      fields = [.init(AttributeType.destination, address: range.first)]
     case .to(let endpoint, let transport):
       prefixLengths = (family.addressBits, 0)
       fields = [
-        .init(Field.destination, address: endpoint.address),
-        .init(Field.transport, number: transport.rawValue),
-        .init(Field.destinationPorts, number: UInt32(endpoint.port) << 16 | UInt32(endpoint.port)),
+        .init(AttributeType.destination, address: endpoint.address),
+        .init(AttributeType.transport, number: transport.rawValue),
+        .init(AttributeType.destinationPorts, number: UInt32(endpoint.port) << 16 | UInt32(endpoint.port)),
       ]
     }
     // struct fib_rule_hdr
@@ -103,6 +103,6 @@ public struct RoutingRule: Hashable, Sendable {
     ]
     return NetlinkMessage(
       type: type, flags: flags, header: Bytes(header),
-      fields + [.init(Field.priority, number: priority)])
+      fields + [.init(AttributeType.priority, number: priority)])
   }
 }

@@ -10,7 +10,7 @@ public struct VXLANSettings: Equatable, Sendable {
   public let port: UInt16
 
   /// The kernel's `IFLA_VXLAN_` numbers.
-  private enum Field {
+  private enum AttributeType {
     static let identifier: UInt16 = 1
     static let local: UInt16 = 4
     static let learning: UInt16 = 7
@@ -24,15 +24,15 @@ public struct VXLANSettings: Equatable, Sendable {
   }
 
   init(_ fields: [NetlinkAttribute]) throws(NetlinkError) {
-    identifier = try fields[type: Field.identifier]?.number(UInt32.self) ?? 0
-    local = try fields[type: Field.local]?.address().ipv4 ?? IPv4Address(bits: 0)
-    port = UInt16(bigEndian: try fields[type: Field.port]?.number(UInt16.self) ?? 0)
+    identifier = try fields[type: AttributeType.identifier]?.number(UInt32.self) ?? 0
+    local = try fields[type: AttributeType.local]?.address().ipv4 ?? IPv4Address(bits: 0)
+    port = UInt16(bigEndian: try fields[type: AttributeType.port]?.number(UInt16.self) ?? 0)
   }
 
   var fields: [NetlinkAttribute] {
     [
-      .init(Field.identifier, number: identifier), .init(Field.local, address: .v4(local)),
-      .init(Field.learning, number: UInt8(0)), .init(Field.port, number: port.bigEndian),
+      .init(AttributeType.identifier, number: identifier), .init(AttributeType.local, address: .v4(local)),
+      .init(AttributeType.learning, number: UInt8(0)), .init(AttributeType.port, number: port.bigEndian),
     ]
   }
 }

@@ -17,15 +17,15 @@ extension Command {
     summary: "List add-ons and their health; give a NAME to see its settings.",
     operands: addOnNames
   ) {
-    .ofCluster("keelson addon list", operands: "[NAME...]")
+    .forClusterCommand("keelson addon list", operands: "[NAME...]")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       let named = try values.operands.map(AddOn.named)
       var listing = AddOnListing()
       for addOn in named.isEmpty ? AddOn.all : named {
-        let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
+        let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
         let session = try AddOnSession(host, timeout: .zero, loop: loop)
-        let record = try await session.objects.record()
+        let record = try await session.objects.readRecord()
         var problem: String?
         if let record, record.state == .enabled {
           problem = try await session.healthProblem(of: record)
@@ -50,7 +50,7 @@ extension Command {
       "set", .repeated, help: "set an add-on setting, as KEY=VALUE (see keelson addon list NAME)")
     return flags
   } run: { flags, arguments in
-    changeAddOn(flags, arguments) { try await $0.enable(assigning: $1.repeated("set")) }
+    changeAddOn(flags, arguments) { try await $0.enable(assigning: $1.repeatedValues("set")) }
   }
 
   private static let addOnDisable = Command(
@@ -65,7 +65,7 @@ extension Command {
   }
 
   private static func addOnFlags(_ verb: String) -> FlagSet {
-    var flags = FlagSet.ofCluster("keelson addon " + verb, operands: "NAME")
+    var flags = FlagSet.forClusterCommand("keelson addon " + verb, operands: "NAME")
     flags.declare(
       "timeout", .duration, default: "2m",
       help: "how long to wait for the command to finish, at most 1h")
@@ -78,15 +78,15 @@ extension Command {
   ) -> Int32 {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard values.operands.count == 1 else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "expected one add-on name; available add-ons: "
             + AddOn.all.map(\.name).joined(separator: ", "))
       }
       let timeout = values.duration("timeout")
       guard timeout > .zero, timeout <= .seconds(3600) else {
-        throw BadFlag("--timeout must be greater than 0 and at most 1h")
+        throw InvalidFlagError("--timeout must be greater than 0 and at most 1h")
       }
-      let host = AddOnHost(addOn: try .named(values.operands[0]), plan: plan, directory: directory)
+      let host = AddOnHostFiles(addOn: try .named(values.operands[0]), plan: plan, directory: directory)
       try await change(try AddOnSession(host, timeout: timeout, loop: loop), values)
       return 0
     }

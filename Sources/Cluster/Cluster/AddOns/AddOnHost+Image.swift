@@ -7,7 +7,7 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-extension AddOnHost {
+extension AddOnHostFiles {
   /// No registry can have this host name (RFC 2606), so no pull ever replaces the image.
   private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
   private var images: ImageDirectory { ImageDirectory(directory.images) }
@@ -28,7 +28,7 @@ extension AddOnHost {
         advice: "run 'keelson up --runtime containers' as root")
     }
     let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"
-    let missing = addOn.packedPrograms.filter { Process.find($0.name, path: searchPath) == nil }
+    let missing = addOn.packedPrograms.filter { Process.findExecutable($0.name, path: searchPath) == nil }
     guard missing.isEmpty else {
       throw CommandError(
         "required programs not found: \(missing.map(\.name).joined(separator: ", "))",
@@ -43,21 +43,21 @@ extension AddOnHost {
     let keelson = try Machine.executablePath()
     image.name = repository + ":host"
     image.keelson = keelson.split(byte: "/").suffix(1).joined()
-    let built = try images.build(ImageReference(image.name), fromHost: programs + [keelson])
+    let built = try images.buildImage(ImageReference(image.name), fromHost: programs + [keelson])
     image.digest = built.digest.description
   }
 
   /// Removes the add-on's images. Returns false if a pod still uses one.
   func removeImages() throws(ImageError) -> Bool {
-    for image in try images.catalog().images where image.repository == repository {
+    for image in try images.readCatalog().images where image.repository == repository {
       do {
-        try images.remove(image.names[0]) { PodDirectory($0).title }
+        try images.removeTagOrImage(image.names[0]) { PodDirectory($0).title }
       } catch .inUse {
         return false
       }
     }
     // An interrupted `enable` may have left a partial image.
-    if !addOn.packedPrograms.isEmpty { try images.removeLeftovers() }
+    if !addOn.packedPrograms.isEmpty { try images.removeTemporaryFiles() }
     return true
   }
 }

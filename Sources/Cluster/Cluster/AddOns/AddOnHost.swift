@@ -12,7 +12,7 @@ import Linux
 ///     addons/NAME/ca.crt       for the clients of the add-on's server
 ///     addons/NAME/data/        the data of the process, which only a purge removes
 ///     pki/addons/NAME/         the certificates, and the CAs that the add-on trusts
-public struct AddOnHost {
+public struct AddOnHostFiles {
   let addOn: AddOn
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -35,20 +35,20 @@ public struct AddOnHost {
   /// Returns the add-ons that are enabled on this host, with their bundles. An add-on with a
   /// corrupt file is skipped, so that it does not block the cluster; `keelson addon list` reports
   /// it.
-  static func enabled(
+  static func enabledAddOns(
     _ plan: ClusterPlan, in directory: ClusterDirectory
-  ) -> [(host: AddOnHost, bundle: AddOnBundle)] {
+  ) -> [(host: AddOnHostFiles, bundle: AddOnBundle)] {
     guard plan.roles.contains(.controlPlane) else { return [] }
     return AddOn.all.compactMap { addOn in
-      let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
-      guard case .success(let installation?) = Result(catching: host.installation) else {
+      let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
+      guard case .success(let installation?) = Result(catching: host.readInstallation) else {
         return nil
       }
-      return (host, addOn.bundle(host.context(installation)))
+      return (host, addOn.bundle(host.makeContext(installation)))
     }
   }
 
-  func installation() throws -> AddOnInstallation? {
+  func readInstallation() throws -> AddOnInstallation? {
     guard Files.exists(installationFile) else { return nil }
     return try AddOnInstallation(decoding: try Files.read(installationFile), file: installationFile)
   }
@@ -70,7 +70,7 @@ public struct AddOnHost {
   }
 
   /// Returns the context without the image, which only the API objects need.
-  func context(_ installation: AddOnInstallation) -> AddOnContext {
+  func makeContext(_ installation: AddOnInstallation) -> AddOnContext {
     var context = AddOnContext()
     context.clusterDirectory = directory.path
     context.directory = path
@@ -82,7 +82,7 @@ public struct AddOnHost {
     context.components = plan.monitoredComponents(in: directory)
     context.port = installation.port
     context.password = installation.password
-    context.settings = addOn.values(with: installation.choices)
+    context.settings = addOn.effectiveSettings(with: installation.choices)
     return context
   }
 
@@ -101,7 +101,7 @@ public struct AddOnHost {
   /// Removes the files of a deregistered add-on whose process has exited.
   func removeFiles(purges: Bool) throws {
     let addOnFiles = Files.exists(path) ? try Files.list(path).map { "\(path)/\($0)" } : []
-    let log = directory.log(of: processName)
+    let log = directory.logFile(of: processName)
     let otherFiles = [
       certificateDirectory, log, log + ".1", directory.restartMarker(of: processName),
     ]

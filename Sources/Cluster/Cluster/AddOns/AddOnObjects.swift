@@ -8,7 +8,7 @@ public import KubeClientCore
 import Linux
 
 /// Reads, writes and removes the record and the objects of one add-on, through the API.
-struct AddOnObjects {
+struct AddOnObjectClient {
   let addOn: String
   let api: APIClient
   /// The deadline for all waits.
@@ -20,7 +20,7 @@ struct AddOnObjects {
   private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
 
-  func record() async throws -> AddOnRecord? {
+  func readRecord() async throws -> AddOnRecord? {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
@@ -67,7 +67,7 @@ struct AddOnObjects {
 
   /// Deletes the objects that belong to the add-on, in reverse order, and returns those that must
   /// be retained. PVCs are deleted only by a purge.
-  func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [RetainedObject] {
+  func deleteObjects(_ addresses: [ObjectAddress], purges: Bool) async throws -> [RetainedObject] {
     var retained: [RetainedObject] = []
     let ordered = addresses.filter(\.holdsObjects) + addresses.filter { !$0.holdsObjects }
     for address in ordered.reversed() {
@@ -92,7 +92,7 @@ struct AddOnObjects {
     case "Namespace":
       return try await api.remainingObject(ofNamespace: address.name).map { "still contains \($0)" }
     case "CustomResourceDefinition":
-      return try await hasObjects(definition: object)
+      return try await hasCustomResources(definition: object)
         ? "custom resources of this kind still exist" : nil
     default: return nil
     }
@@ -118,7 +118,7 @@ struct AddOnObjects {
       advice: "run '\(address.whyCommand)' to find the cause, then run the command again")
   }
 
-  private func hasObjects(definition: JSONValue) async throws -> Bool {
+  private func hasCustomResources(definition: JSONValue) async throws -> Bool {
     let spec = definition["spec"]
     let served = spec?["versions"]?.array?.first { $0["served"] == true }
     let parts = [spec?["group"], served?["name"], spec?["names"]?["plural"]]
@@ -132,7 +132,7 @@ extension APIClient {
   public func remainingObject(ofNamespace namespace: String) async throws -> String? {
     let groups = try await get("/apis")?["groups"]?.array ?? []
     let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
-    for root in versions.map(ObjectAddress.root(of:)) {
+    for root in versions.map(ObjectAddress.pathPrefix(of:)) {
       for resource in try await get(root)?["resources"]?.array ?? [] {
         guard let plural = resource["name"]?.string, let kind = resource["kind"]?.string,
           resource["namespaced"] == true,

@@ -13,24 +13,24 @@ struct AddOnProcesses {
   /// The process names of all add-ons, because an interrupted `disable` may leave a process
   /// running.
   var names: [String] {
-    AddOn.all.map { AddOnHost(addOn: $0, plan: plan, directory: directory).processName }
+    AddOn.all.map { AddOnHostFiles(addOn: $0, plan: plan, directory: directory).processName }
   }
 
   /// The processes that should run, each with its name and its arguments to `keelson`.
   var desired: [(name: String, arguments: [String])] {
-    AddOnHost.enabled(plan, in: directory).compactMap { host, bundle in
+    AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap { host, bundle in
       bundle.process.map {
-        (host.processName, UnprivilegedStart.requested(for: $0.arguments, in: directory))
+        (host.processName, UnprivilegedStart.addingUnprivilegedFlag(for: $0.arguments, in: directory))
       }
     }
   }
 
   /// Updates the add-on rows in the supervisor's table, and leaves the other rows unchanged.
   func updateTable() throws {
-    let files = ClusterFiles(directory: directory)
+    let files = DerivedClusterFiles(directory: directory)
     try directory.withFilesLocked {
-      var table = try files.table()
-      let desiredTable = try ClusterCommands(plan, directory: directory, program: table.program)
+      var table = try files.readProcessTable()
+      let desiredTable = try ClusterCommandLines(plan, directory: directory, program: table.program)
         .table
       table.rows = table.rows.filter { !$0.isAddOn } + desiredTable.rows.filter(\.isAddOn)
       try files.write(table, of: plan)
@@ -38,7 +38,7 @@ struct AddOnProcesses {
   }
 
   /// Stops the processes whose arguments have changed. The supervisor restarts them.
-  func stopOutdated() throws {
+  func stopOutdatedProcesses() throws {
     let processes = try ClusterProcesses(directory: directory)
     for (name, arguments) in desired {
       guard let running = try RunningCommand(try processes.process(name)),
@@ -50,7 +50,7 @@ struct AddOnProcesses {
   }
 
   /// Removes the process of a deregistered add-on from the table, and stops it permanently.
-  func stop(_ name: String) throws {
+  func stopProcess(_ name: String) throws {
     try updateTable()
     let processes = try ClusterProcesses(directory: directory)
     _ = try processes.terminate([try processes.process(name)].compactMap(\.self), grace: Self.grace)

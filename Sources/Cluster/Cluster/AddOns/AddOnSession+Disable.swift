@@ -9,7 +9,7 @@ extension AddOnSession {
   /// data is retained unless `purges` is set. Safe to interrupt and repeat.
   func disable(purges: Bool) async throws {
     let lock = try await acquireLock()
-    try await checkDependents()
+    try await requireNoDependents()
     let existingRecord = try await recordForUpdate()
     // After the store is restored from a backup, the host may have files that the record does not
     // list.
@@ -18,32 +18,32 @@ extension AddOnSession {
     if existingRecord != nil { try await objects.save(record) }
 
     try host.deregister()
-    try processes.stop(host.processName)
+    try processes.stopProcess(host.processName)
     try await ReservedHostPorts.publish(
       to: StoreAccess(plan: plan, directory: directory, loop: loop))
     if let withdrawal = addOn.cleanup { try await objects.performCleanup(withdrawal) }
-    let retained = try await objects.remove(record.objects, purges: purges)
+    let retained = try await objects.deleteObjects(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)
 
     reportRetained(retained)
     let hasData = Files.exists(host.dataDirectory)
     if hasData {
-      steps.done("kept", "\(host.dataDirectory): contains data; use --purge to delete it")
+      steps.printStep("kept", "\(host.dataDirectory): contains data; use --purge to delete it")
     }
     if retained.isEmpty, !hasData {
       try await objects.removeRecord()
-      steps.done(addOn.name, "is disabled and completely removed")
+      steps.printStep(addOn.name, "is disabled and completely removed")
     } else {
       record.state = .disabled
       record.objects = retained.map(\.address)
       try await objects.save(record)
-      steps.done(addOn.name, "is disabled")
+      steps.printStep(addOn.name, "is disabled")
     }
     try lock.unlock()
   }
 
-  private func checkDependents() async throws {
+  private func requireNoDependents() async throws {
     for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
       guard try await session(for: other).isEnabled() else { continue }
       throw CommandError(

@@ -10,25 +10,25 @@ extension AddOnSession {
   /// to interrupt and repeat.
   public func enable(assigning assignments: [String]) async throws {
     let programs = try host.programsToPack()
-    _ = try addOn.choices(after: assignments, earlier: [:])
+    _ = try addOn.userSettings(after: assignments, earlier: [:])
     for other in try addOn.prerequisites.map(session) where try await !other.isEnabled() {
       try await other.enable(assigning: [])
     }
     let lock = try await acquireLock()
-    try checkProgram()
+    try requireCurrentSupervisor()
     let existingRecord = try await recordForUpdate()
     var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
-    var installation = try host.installation() ?? host.newInstallation()
-    installation.choices = try addOn.choices(after: assignments, earlier: record.choices)
-    var context = host.context(installation)
+    var installation = try host.readInstallation() ?? host.newInstallation()
+    installation.choices = try addOn.userSettings(after: assignments, earlier: record.choices)
+    var context = host.makeContext(installation)
     // The first plan omits the image, so that a rejection leaves nothing to clean up.
     var changes = try await changes(to: addOn.bundle(context), from: record)
-    record.begin(changes, on: hostName)
+    record.recordStart(changes, on: hostName)
     try await objects.save(record, isNew: existingRecord == nil)
 
     if !programs.isEmpty {
       try host.buildImage(of: programs, into: &context.image)
-      steps.done("image", "\(context.image.name), built from \(programs.joined(separator: ", "))")
+      steps.printStep("image", "\(context.image.name), built from \(programs.joined(separator: ", "))")
       changes = try await self.changes(to: addOn.bundle(context), from: record)
     }
     let bundle = addOn.bundle(context)
@@ -37,21 +37,21 @@ extension AddOnSession {
       to: StoreAccess(plan: plan, directory: directory, loop: loop))
     _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     let retained = try await applyChanges(changes)
-    try runProcess(of: bundle)
-    record.finish(changes, keeping: retained, choices: installation.choices)
+    try startOrStopProcess(of: bundle)
+    record.recordCompletion(changes, keeping: retained, choices: installation.choices)
     try await objects.save(record)
     try lock.unlock()
 
     try await awaitHealth(of: record)
     if let (service, port) = bundle.service { try await awaitService(service, port: port) }
-    steps.done(addOn.name, "version \(addOn.version) is enabled and healthy")
-    if !bundle.hints.isEmpty { steps.heading(bundle.hints.joined(separator: "\n")) }
+    steps.printStep(addOn.name, "version \(addOn.version) is enabled and healthy")
+    if !bundle.hints.isEmpty { steps.printHeading(bundle.hints.joined(separator: "\n")) }
   }
 
   /// An older supervisor would not renew the add-on's certificates.
-  private func checkProgram() throws {
+  private func requireCurrentSupervisor() throws {
     let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
-    guard try supervisor?.runs(try Machine.executablePath()) == true else {
+    guard try supervisor?.isRunningExecutable(try Machine.executablePath()) == true else {
       throw CommandError(
         "this keelson binary differs from the binary that the cluster is running",
         advice: "run 'keelson upgrade apply' to switch the cluster to this binary, then try again")
@@ -59,34 +59,34 @@ extension AddOnSession {
   }
 
   private func changes(to bundle: AddOnBundle, from record: AddOnRecord) async throws
-    -> EnablingPlan
+    -> AddOnEnablePlan
   {
     var live: [ObjectAddress: JSONValue] = [:]
     for address in bundle.addresses { live[address] = try await objects.api.get(address.path) }
-    return try EnablingPlan(addOn, bundle: bundle, record: record, live: live)
+    return try AddOnEnablePlan(addOn, bundle: bundle, record: record, live: live)
   }
 
   /// Applies the changes and returns the obsolete objects that could not be deleted.
-  private func applyChanges(_ changes: EnablingPlan) async throws -> [ObjectAddress] {
+  private func applyChanges(_ changes: AddOnEnablePlan) async throws -> [ObjectAddress] {
     for address in changes.reused {
-      steps.done("found", "\(address) already exists and is not managed by the add-on")
+      steps.printStep("found", "\(address) already exists and is not managed by the add-on")
     }
     for (address, object) in changes.applied {
       try await objects.apply(object, at: address)
       // The next objects may be of a kind that this one defines.
       if address.holdsObjects { try await awaitHealth(of: address) }
     }
-    let retained = try await objects.remove(changes.pruned, purges: false)
+    let retained = try await objects.deleteObjects(changes.pruned, purges: false)
     let prunedCount = changes.pruned.count - retained.count
-    steps.done("objects", "\(changes.applied.count) applied, \(prunedCount) pruned")
+    steps.printStep("objects", "\(changes.applied.count) applied, \(prunedCount) pruned")
     reportRetained(retained)
     return retained.map(\.address)
   }
 
-  private func runProcess(of bundle: AddOnBundle) throws {
-    guard bundle.process != nil else { return try processes.stop(host.processName) }
+  private func startOrStopProcess(of bundle: AddOnBundle) throws {
+    guard bundle.process != nil else { return try processes.stopProcess(host.processName) }
     try processes.updateTable()
-    try processes.stopOutdated()
-    steps.done("process", "\(host.processName), logging to \(directory.log(of: host.processName))")
+    try processes.stopOutdatedProcesses()
+    steps.printStep("process", "\(host.processName), logging to \(directory.logFile(of: host.processName))")
   }
 }

@@ -9,8 +9,8 @@ import Linux
 /// One run of `keelson addon` for one add-on, which manages its files on this host and its objects
 /// in the cluster.
 public struct AddOnSession {
-  let host: AddOnHost
-  let objects: AddOnObjects
+  let host: AddOnHostFiles
+  let objects: AddOnObjectClient
   let loop: EventLoop
   let steps = StepPrinter()
 
@@ -22,24 +22,24 @@ public struct AddOnSession {
   var hostName: String { plan.membership?.host.name ?? "" }
 
   /// Throws unless this is a control plane host on which the cluster is running.
-  public init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
+  public init(_ host: AddOnHostFiles, timeout: Duration, loop: EventLoop) throws {
     try host.plan.requireControlPlane()
     guard try ClusterProcesses(directory: host.directory).isSupervised() else {
       throw CommandError(
         "the cluster is not running on this host", advice: "start it with 'keelson up'")
     }
     let api = try APIClient(kubeconfig: host.directory.kubeconfig, loop: loop)
-    objects = AddOnObjects(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
+    objects = AddOnObjectClient(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
     self.host = host
     self.loop = loop
   }
 
   func session(for other: AddOn) throws -> AddOnSession {
-    let host = AddOnHost(addOn: other, plan: plan, directory: directory)
+    let host = AddOnHostFiles(addOn: other, plan: plan, directory: directory)
     return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)
   }
 
-  func isEnabled() async throws -> Bool { try await objects.record()?.state == .enabled }
+  func isEnabled() async throws -> Bool { try await objects.readRecord()?.state == .enabled }
 
   /// Acquires the lock that serializes commands that change this host's processes.
   func acquireLock() async throws -> FileDescriptor {
@@ -57,7 +57,7 @@ public struct AddOnSession {
   /// Reads the record for an update. Throws if another host owns the add-on. Any host may take over
   /// an add-on whose host has left the cluster.
   func recordForUpdate() async throws -> AddOnRecord? {
-    guard let record = try await objects.record() else { return nil }
+    guard let record = try await objects.readRecord() else { return nil }
     guard !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host }) else {
       throw CommandError(
         "the add-on \(addOn.name) is installed on the host \(record.host)",
@@ -67,7 +67,7 @@ public struct AddOnSession {
     return record
   }
 
-  func reportRetained(_ retained: [AddOnObjects.RetainedObject]) {
-    for (address, reason) in retained { steps.done("kept", "\(address): \(reason)") }
+  func reportRetained(_ retained: [AddOnObjectClient.RetainedObject]) {
+    for (address, reason) in retained { steps.printStep("kept", "\(address): \(reason)") }
   }
 }

@@ -6,8 +6,8 @@ import CommandKit
 extension ClusterPlan {
   /// Returns the metrics endpoints of the cluster's components, under the job names of
   /// kube-prometheus.
-  func monitoredComponents(in directory: ClusterDirectory) -> AddOnContext.Components {
-    var monitored = AddOnContext.Components()
+  func monitoredComponents(in directory: ClusterDirectory) -> AddOnContext.ComponentAddresses {
+    var monitored = AddOnContext.ComponentAddresses()
     let hostAddress = membership?.host.address ?? .loopback
     let stores = members.map { $0.clientURL(at: hostAddress) } + otherEndpoints
     monitored.targets = stores.map { "kube-etcd=\($0)" }

@@ -29,7 +29,7 @@ extension ClusterPlan {
   public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = TLSCredentials(
-      certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf))
+      certificateFile: directory.certificateFile(leaf), privateKeyFile: directory.privateKeyFile(leaf))
     return .client(
       credentials, trustedFile: caBundlePath(.api, in: directory), protocols: ["http/1.1"])
   }

@@ -15,7 +15,7 @@ extension Command {
     "collect", aliases: ["gc"],
     summary: "Delete unused image layers from the registry while it runs."
   ) {
-    .ofCluster("keelson registry collect")
+    .forClusterCommand("keelson registry collect")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       printOutput(
@@ -42,14 +42,14 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      func time(_ flag: String) -> Duration? {
+      func positiveDuration(_ flag: String) -> Duration? {
         values.duration(flag) > .zero ? values.duration(flag) : nil
       }
-      let retention = Retention(
-        pushWindow: values.duration("push-window"), untagged: time("keep-untagged"))
+      let retention = RetentionPolicy(
+        pushWindow: values.duration("push-window"), untagged: positiveDuration("keep-untagged"))
       do {
-        try RegistryPod(retention: retention, loop: try EventLoop(), logger: Logger("registry"))
-          .run(collectingEvery: time("collect-every"))
+        try RegistrySupervisor(retention: retention, loop: try EventLoop(), logger: Logger("registry"))
+          .run(collectingEvery: positiveDuration("collect-every"))
         return 0
       } catch {
         printError(

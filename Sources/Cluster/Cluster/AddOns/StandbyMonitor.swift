@@ -17,34 +17,34 @@ struct StandbyMonitor {
   private static let interval = Duration.seconds(10)
 
   /// Returns the delay before the next check, or nil on a host that can never be the standby.
-  func run(_ decision: inout StandbyDecision) async throws -> Duration? {
+  func reconcile(_ decision: inout StandbyDecider) async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.contains(.controlPlane),
       let addOn = AddOn.all.first(where: { $0.name == "monitoring" })
     else { return nil }
-    let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
+    let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
     let isStandby = Files.exists(host.standbyMarker)
-    guard try isStandby || host.installation() == nil else { return Self.interval }
+    guard try isStandby || host.readInstallation() == nil else { return Self.interval }
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    let (record, live) = try await store.closing { () -> (AddOnRecord?, Set<String>) in
+    let (record, live) = try await store.closingAfter { () -> (AddOnRecord?, Set<String>) in
       let record = try await store.addOnRecords().first { $0.name == addOn.name }
-      return (record, record == nil ? [] : try await Elections.read(store.client).hosts)
+      return (record, record == nil ? [] : try await LeaderElections.read(store.client).hosts)
     }
     let owner = record?.state == .enabled || record?.state == .enabling ? record?.host : nil
-    switch decision.step(
+    switch decision.nextStep(
       localHost: plan.hostName, owner: owner, liveHosts: live, isRunning: isStandby, at: loop.now)
     {
     case nil: break
     case .start:
-      if let record { try await start(host, record) }
-    case .stop: try stop(host)
+      if let record { try await startMonitor(host, record) }
+    case .stop: try stopMonitor(host)
     case .keep: try Files.removeTree(host.standbyMarker)
     }
     return Self.interval
   }
 
   /// Each step can be repeated after an interruption.
-  private func start(_ host: AddOnHost, _ record: AddOnRecord) async throws {
+  private func startMonitor(_ host: AddOnHostFiles, _ record: AddOnRecord) async throws {
     guard try ClusterProcesses(directory: directory).process(host.processName) == nil else {
       return
     }
@@ -53,26 +53,26 @@ struct StandbyMonitor {
       "starting a standby monitor, because the monitor's host is down", ["host": record.host])
     try Files.makeDirectories(host.path)
     try Files.update(host.standbyMarker, to: Bytes())
-    var installation = try host.installation() ?? host.newInstallation()
+    var installation = try host.readInstallation() ?? host.newInstallation()
     installation.choices = record.choices
-    try host.install(installation, bundle: host.addOn.bundle(host.context(installation)))
+    try host.install(installation, bundle: host.addOn.bundle(host.makeContext(installation)))
     _ = try await HostCertificateSync(plan: host.plan, directory: directory, loop: loop).run()
     try AddOnProcesses(plan: host.plan, directory: directory).updateTable()
     try lock.unlock()
   }
 
   /// The data stays, because it may be that of an earlier installation on this host.
-  private func stop(_ host: AddOnHost) throws {
+  private func stopMonitor(_ host: AddOnHostFiles) throws {
     let lock = try acquireLock()
     logger.info("stopping the standby monitor")
     try host.deregister()
-    try AddOnProcesses(plan: host.plan, directory: directory).stop(host.processName)
+    try AddOnProcesses(plan: host.plan, directory: directory).stopProcess(host.processName)
     try host.removeFiles(purges: false)
     try lock.unlock()
   }
 
   private func acquireLock() throws -> FileDescriptor {
-    try ClusterStart(directory: directory, loop: loop, options: try .none(), steps: StepPrinter())
+    try ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: StepPrinter())
       .acquireLock()
   }
 }

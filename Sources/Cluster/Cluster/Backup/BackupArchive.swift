@@ -61,10 +61,10 @@ final class BackupArchive {
     var (entry, contents, remainingBytes) = (
       Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax
     )
-    manifest = try reader.read(step: "verifying") { event in
+    manifest = try reader.readArchive(step: "verifying") { event in
       let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
       let (isIndex, isOmissions) = (
-        entry.path == VolumeBackup.indexPath, entry.path == HostData.omissionsPath
+        entry.path == VolumeBackup.indexPath, entry.path == HostDataDirectory.omissionsPath
       )
       switch event {
       case .begin(let path): entry = Entry(path: path)
@@ -90,9 +90,9 @@ final class BackupArchive {
 
   /// Reads the file again, and passes on the entries whose paths start with `prefix`. Throws at
   /// the end if the file has changed, so the caller must not commit anything before it returns.
-  func read(prefix: String, _ body: (BackupDecoder.Event) throws -> Void) throws {
+  func readEntries(prefix: String, _ body: (BackupDecoder.Event) throws -> Void) throws {
     var isSelected = false
-    let rereadManifest = try reader.read(step: "extracting") { event in
+    let rereadManifest = try reader.readArchive(step: "extracting") { event in
       if case .begin(let path) = event { isSelected = path.hasPrefix(bytes: prefix) }
       if isSelected { try body(event) }
     }
@@ -123,7 +123,7 @@ private final class BackupReader {
     (self.name, self.makeKey, self.steps) = (name, makeKey, steps)
   }
 
-  func read(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws -> BackupManifest {
+  func readArchive(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws -> BackupManifest {
     var decoder = BackupDecoder(makeCipher: makeKey.map { make in { make($0) } }) {
       Digest(.sha256)
     }
@@ -132,20 +132,20 @@ private final class BackupReader {
     do {
       while true {
         var events: [BackupDecoder.Event] = []
-        let chunk = try chunk(at: offset)
+        let chunk = try readChunk(at: offset)
         let manifest = chunk.isEmpty ? try decoder.finish(into: &events) : nil
         try decoder.receive(chunk, into: &events)
         try events.forEach(body)
         if let manifest { return manifest }
         offset += UInt64(chunk.count)
-        progress.add(chunk.count)
+        progress.addProcessedBytes(chunk.count)
       }
     } catch let error as BackupArchiveError {
       throw CommandError("cannot read the backup \(name): \(error)", advice: error.advice)
     }
   }
 
-  private func chunk(at offset: UInt64) throws -> Bytes {
+  private func readChunk(at offset: UInt64) throws -> Bytes {
     do {
       return try file.read(1 << 20, at: offset)
     } catch {

@@ -9,7 +9,7 @@ extension Command {
     "backup", summary: "Back up the cluster's store, keys and settings to one file.",
     operands: .files
   ) {
-    var flags = FlagSet.ofCluster("keelson backup", operands: "[FILE | s3://BUCKET/KEY]")
+    var flags = FlagSet.forClusterCommand("keelson backup", operands: "[FILE | s3://BUCKET/KEY]")
     flags.declare(
       "passphrase-file", .text,
       help: "file with a passphrase or a random key with which the backup is encrypted")
@@ -22,10 +22,10 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       runOnEventLoop { loop in
-        guard values.operands.count <= 1 else { throw BadFlag("expected at most one file") }
+        guard values.operands.count <= 1 else { throw InvalidFlagError("expected at most one file") }
         let steps = StepPrinter()
         if values.boolean("verify") {
-          guard let path = values.operands.first else { throw BadFlag("--verify: expected a file") }
+          guard let path = values.operands.first else { throw InvalidFlagError("--verify: expected a file") }
           printOutput(
             try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
           return 0
@@ -36,8 +36,8 @@ extension Command {
           plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
           passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
         backup.keepsReserve = volumes
-        let stopped = try await StoppedStore(ifNeededBy: backup)
-        defer { stopped?.remove() }
+        let stopped = try await TemporaryStoreMembers(ifNeededBy: backup)
+        defer { stopped?.stopAndRemoveFiles() }
         backup.endpoints = stopped?.endpoints
         let archive: BackupArchive
         if let s3 = try S3Backup(values.operands.first, values: values) {
@@ -46,7 +46,7 @@ extension Command {
           let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
           archive = try await backup.write(to: path, includingVolumes: volumes)
         }
-        steps.heading(archive.summary)
+        steps.printHeading(archive.summary)
         archive.omittedVolumes?.warn(about: "the backup")
         if passphrase == nil, (try? directory.storeKey()) != nil {
           printError(
@@ -56,7 +56,7 @@ extension Command {
         for reason in archive.omittedHostData {
           printError("Warning: the backup does not contain \(reason)")
         }
-        if stopped == nil { await backup.recordManual(archive) }
+        if stopped == nil { await backup.recordManualBackup(archive) }
         return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
       }
     }
@@ -65,7 +65,7 @@ extension Command {
 
 /// Returns an absolute path. A directory, or the working directory, gets a name with the time.
 private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String {
-  guard operand != "-" else { throw BadFlag("a backup cannot be written to standard output") }
+  guard operand != "-" else { throw InvalidFlagError("a backup cannot be written to standard output") }
   let path = operand ?? "."
   switch (try? Files.status(path))?.kind {
   case .directory:
@@ -78,14 +78,14 @@ private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String 
 
 extension BackupArchive {
   var summary: String {
-    func size(_ prefix: String) -> String {
+    func formattedSize(_ prefix: String) -> String {
       formatMebibytes(
         entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
     }
-    let volumeBytes = entries.filter { !$0.path.hasPrefix(bytes: HostData.prefix) }
+    let volumeBytes = entries.filter { !$0.path.hasPrefix(bytes: HostDataDirectory.prefix) }
       .filter { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }.map(\.sizeBytes)
     let volumes = volumeBytes.isEmpty ? "not included" : formatMebibytes(volumeBytes.reduce(0, +))
-    let data = hostData.map { "\($0) (\(size($0.entryPrefix)))" }.joined(separator: ", ")
+    let data = hostData.map { "\($0) (\(formattedSize($0.entryPrefix)))" }.joined(separator: ", ")
     let omitted = omittedVolumes.map { "; incomplete, without \($0.text)" } ?? ""
     let plan = try? ClusterPlan(decoding: clusterFiles["cluster.json"] ?? Bytes())
     let storeKey =
@@ -96,7 +96,7 @@ extension BackupArchive {
     return """
       Backup:     \(name) (\(formatMebibytes(sizeBytes)), verified)
       Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
-      Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))\(storeKey)
+      Store:      revision \(manifest.revision), \(formattedSize(BackupFormat.snapshotPath))\(storeKey)
       Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)
       Volumes:    \(volumes)\(omitted)
       Other data: \(data.isEmpty ? "none" : data)

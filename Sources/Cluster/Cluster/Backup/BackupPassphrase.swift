@@ -50,7 +50,7 @@ struct BackupPassphrase: Sendable {
 
   /// The contents as UTF-8, without a byte order mark, carriage returns and trailing white space.
   private var text: String {
-    let decoded = ((try? YAMLEncoding.utf8(contents)) ?? contents).text
+    let decoded = ((try? YAMLEncoding.convertToUTF8(contents)) ?? contents).text
     var bytes = (decoded.removingPrefix("\u{FEFF}") ?? decoded).utf8.filter { $0 != 0x0D }
     while bytes.last.map(" \t\n".utf8.contains) == true { bytes.removeLast() }
     return Bytes(bytes).text
@@ -69,7 +69,7 @@ struct BackupPassphrase: Sendable {
     return ([secret] + variants.map { Bytes($0) }).filter { seen.insert($0).inserted }
   }
 
-  fileprivate func key(_ parameters: BackupKeyParameters) -> SymmetricKey {
+  fileprivate func deriveKey(_ parameters: BackupKeyParameters) -> SymmetricKey {
     SymmetricKey(passphrase: secret, salt: parameters.salt, iterations: parameters.iterations)
   }
 }
@@ -85,7 +85,7 @@ final class PassphraseCipher: BackupCipher {
   }
 
   func seal(_ plain: Bytes, context: Bytes) -> Bytes {
-    let key = key ?? passphrase.key(parameters)
+    let key = key ?? passphrase.deriveKey(parameters)
     self.key = key
     return key.seal(plain, context: context)
   }
@@ -93,7 +93,7 @@ final class PassphraseCipher: BackupCipher {
   func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
     if let key { return key.open(sealed, context: context) }
     for secret in passphrase.candidates {
-      let candidate = BackupPassphrase(secret: secret).key(parameters)
+      let candidate = BackupPassphrase(secret: secret).deriveKey(parameters)
       guard let plain = candidate.open(sealed, context: context) else { continue }
       key = candidate
       return plain
@@ -104,17 +104,17 @@ final class PassphraseCipher: BackupCipher {
 
 extension ClusterDirectory {
   /// Returns the store's key file, each key of which decrypts the backups that it has encrypted.
-  func storeKeyFile() throws -> BackupPassphrase? {
-    let path = key("store-encryption")
+  func storeKeyFilePassphrase() throws -> BackupPassphrase? {
+    let path = privateKeyFile("store-encryption")
     return Files.exists(path) ? BackupPassphrase(contents: try Files.read(path)) : nil
   }
 
   /// Returns the key with which this host encrypts the store, as it is written in the key file.
   func storeKey() throws -> Bytes? {
-    guard let file = try storeKeyFile() else { return nil }
+    guard let file = try storeKeyFilePassphrase() else { return nil }
     guard let first = file.storeKeys.first else {
       throw CommandError(
-        "\(key("store-encryption")) contains no valid key", advice: "see 'keelson help encryption'")
+        "\(privateKeyFile("store-encryption")) contains no valid key", advice: "see 'keelson help encryption'")
     }
     return first == "none" ? nil : Bytes(first)
   }

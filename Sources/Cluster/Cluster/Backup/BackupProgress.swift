@@ -14,11 +14,11 @@ struct BackupProgress {
     (self.step, self.steps, self.totalBytes) = (step, steps, totalBytes)
   }
 
-  mutating func add(_ count: Int) {
+  mutating func addProcessedBytes(_ count: Int) {
     bytes += UInt64(count)
     guard Machine.now() - printed >= .seconds(2) else { return }
     printed = Machine.now()
-    steps?.done(
+    steps?.printStep(
       step, formatMebibytes(bytes) + (totalBytes.map { " of " + formatMebibytes($0) } ?? ""))
   }
 }

@@ -31,7 +31,7 @@ final class BackupSource {
     if passphrase == nil, let start = try? source.file.read(64, at: 0),
       BackupFormat.isEncrypted(start: start)
     {
-      source.passphrase = try ClusterDirectory(clusterPath(values)).storeKeyFile()
+      source.passphrase = try ClusterDirectory(clusterPath(values)).storeKeyFilePassphrase()
     }
     return source
   }

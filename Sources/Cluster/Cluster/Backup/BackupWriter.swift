@@ -21,7 +21,7 @@ final class BackupWriter {
   struct Failure: Error {
     let cause: any Error
 
-    static func wrapping(_ body: () throws -> Void) throws {
+    static func wrappingErrors(_ body: () throws -> Void) throws {
       do {
         try body()
       } catch {
@@ -57,14 +57,14 @@ final class BackupWriter {
   }
 
   /// Ends the current entry and starts another. Its size does not have to be known.
-  func begin(_ entryPath: String) throws {
-    try encoder.begin(entryPath)
+  func beginEntry(_ entryPath: String) throws {
+    try encoder.beginEntry(entryPath)
     try flush()
   }
 
   func write(_ bytes: Bytes) throws {
     encoder.write(bytes)
-    progress.add(bytes.count)
+    progress.addProcessedBytes(bytes.count)
     try flush()
   }
 
@@ -72,21 +72,21 @@ final class BackupWriter {
   func finish(overwrites: Bool) throws -> BackupArchive {
     try encoder.finish()
     try flush()
-    try writing { () throws(Errno) in try file.sync() }
+    try withWriteErrorContext { () throws(Errno) in try file.sync() }
     let archive = try BackupArchive(
       path: partialPath, name: path, makeKey: key.map { key in { _ in key } }, steps: steps)
     // Unlike a rename, a link fails if the name exists. Some file systems have no links.
     if overwrites || (try? Files.makeHardLink(path, to: partialPath)) == nil {
-      if !overwrites { try Self.requireUnused(path) }
-      try writing { () throws(Errno) in try Files.rename(partialPath, to: path) }
+      if !overwrites { try Self.requirePathUnused(path) }
+      try withWriteErrorContext { () throws(Errno) in try Files.rename(partialPath, to: path) }
     } else {
-      try writing { () throws(Errno) in try Files.remove(partialPath) }
+      try withWriteErrorContext { () throws(Errno) in try Files.remove(partialPath) }
     }
-    try writing { () throws(Errno) in try Files.syncDirectory(Files.directory(of: path)) }
+    try withWriteErrorContext { () throws(Errno) in try Files.syncDirectory(Files.directory(of: path)) }
     return archive
   }
 
-  static func requireUnused(_ path: String) throws {
+  static func requirePathUnused(_ path: String) throws {
     guard (try? Files.status(path, followLinks: false)) != nil else { return }
     throw CommandError(
       "cannot create the backup \(path): the file already exists",
@@ -96,13 +96,13 @@ final class BackupWriter {
   private func flush() throws {
     for piece in encoder.takeOutput() {
       if keepsReserve {
-        try BackupReserve.check(writing: piece.count, to: Files.directory(of: path))
+        try BackupDiskReserve.requireFreeSpace(writing: piece.count, to: Files.directory(of: path))
       }
-      try writing { () throws(Errno) in try file.write(piece) }
+      try withWriteErrorContext { () throws(Errno) in try file.write(piece) }
     }
   }
 
-  private func writing(_ body: () throws(Errno) -> Void) throws {
+  private func withWriteErrorContext(_ body: () throws(Errno) -> Void) throws {
     do {
       try body()
     } catch {

@@ -8,7 +8,7 @@ import StoreClient
 extension ClusterBackup {
   /// Records a manual or restored backup for `keelson status`. It has a key of its own, so that it
   /// neither delays the next scheduled backup nor hides the failure of one.
-  func recordManual(_ archive: BackupArchive) async {
+  func recordManualBackup(_ archive: BackupArchive) async {
     // A store without a cluster contains only the user's keys.
     guard !plan.isStoreOnly else { return }
     let (host, time) = (
@@ -23,7 +23,7 @@ extension ClusterBackup {
     do {
       let access = StoreAccess(plan: plan, directory: directory, loop: loop)
       let store = HostStore(try access.client(timeout: .seconds(2)))
-      _ = try await store.closing { try await store.client.put(put) }
+      _ = try await store.closingAfter { try await store.client.put(put) }
     } catch {
       printError(
         "Warning: the backup is complete, but it cannot be recorded in the store: \(error)")

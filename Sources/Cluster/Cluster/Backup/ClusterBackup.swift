@@ -32,8 +32,8 @@ struct ClusterBackup {
   ) async throws -> BackupArchive {
     // Only a control plane host can decrypt the private keys of the CAs.
     if !plan.hasCAKeys { try plan.requireControlPlane() }
-    if !overwrites { try BackupWriter.requireUnused(path) }
-    let (endpoint, revision) = try await newestMember()
+    if !overwrites { try BackupWriter.requirePathUnused(path) }
+    let (endpoint, revision) = try await mostUpToDateMember()
     let manifest = BackupManifest(
       version: ProductVersion.text, created: Machine.wallTime(), cluster: plan.token,
       host: try plan.membership?.host.name ?? Machine.hostName(), directory: directory.path,
@@ -41,13 +41,13 @@ struct ClusterBackup {
     let writer = try BackupWriter(
       path: path, manifest: manifest, passphrase: passphrase, steps: steps)
     writer.keepsReserve = keepsReserve
-    try writer.begin(BackupFormat.snapshotPath)
+    try writer.beginEntry(BackupFormat.snapshotPath)
     let store = HostStore(try access.client([endpoint]))
-    try await store.closing { try await Self.readSnapshot(from: store.client, write: writer.write) }
-    steps?.done("store", "saved revision \(revision) from \(endpoint)")
+    try await store.closingAfter { try await Self.readSnapshot(from: store.client, write: writer.write) }
+    steps?.printStep("store", "saved revision \(revision) from \(endpoint)")
     // The files are read second, so that the host history includes every host in the snapshot.
     for (name, contents) in try directory.withFilesLocked(clusterFiles) {
-      try writer.begin(BackupFormat.clusterPrefix + name)
+      try writer.beginEntry(BackupFormat.clusterPrefix + name)
       try writer.write(contents)
     }
     try await addEntries(writer, endpoints == nil ? plan.endpoints : [endpoint])
@@ -59,7 +59,7 @@ struct ClusterBackup {
   }
 
   /// Returns the member that has applied the most entries. This does not require a quorum.
-  func newestMember() async throws -> (endpoint: String, revision: Int64) {
+  func mostUpToDateMember() async throws -> (endpoint: String, revision: Int64) {
     var statuses: [(endpoint: String, response: StatusResponse)] = []
     var failure = ""
     for endpoint in endpoints ?? plan.endpoints {
@@ -72,10 +72,10 @@ struct ClusterBackup {
       await client.close()
     }
     // A member that still runs with the data from before a restore has a lower revision.
-    func rank(_ status: StatusResponse) -> (Int64, UInt64) {
+    func revisionAndAppliedIndex(_ status: StatusResponse) -> (Int64, UInt64) {
       (status.header?.revision ?? 0, status.raftAppliedIndex)
     }
-    guard let newest = statuses.max(by: { rank($0.response) < rank($1.response) }) else {
+    guard let newest = statuses.max(by: { revisionAndAppliedIndex($0.response) < revisionAndAppliedIndex($1.response) }) else {
       throw CommandError(
         "cannot back up the cluster: no store member is responding: \(failure)",
         advice: "start the cluster with '\(plan.startCommand)'")
@@ -118,8 +118,8 @@ struct ClusterBackup {
         if error != .notFound { throw CommandError("cannot back up \(path): \(error)") }
       }
     }
-    files.removeAll { $0.name.hasPrefix(bytes: FlagFile.entryPrefix) }
-    for file in FlagFile.all(of: plan) {
+    files.removeAll { $0.name.hasPrefix(bytes: FlagReferencedFile.entryPrefix) }
+    for file in FlagReferencedFile.all(of: plan) {
       do throws(Errno) {
         files.append((file.entry, try Files.read(file.path)))
       } catch {

@@ -1,7 +1,7 @@
 import Base
 
 /// A configuration file that one of the user's flags names, such as an audit policy.
-struct FlagFile {
+struct FlagReferencedFile {
   let flag: String
   let path: String
 
@@ -15,21 +15,21 @@ struct FlagFile {
   /// The name of the file's copy among the cluster files of a backup.
   var entry: String { Self.entryPrefix + flag }
 
-  static func all(of plan: ClusterPlan) -> [FlagFile] {
+  static func all(of plan: ClusterPlan) -> [FlagReferencedFile] {
     let configuredFlags =
       plan.apiServerFlags + (plan.nodes.isEmpty ? [] : plan.nodeSettings.agentFlags)
     return flags.compactMap { flag in
       guard let path = configuredFlags.compactMap({ $0.removingPrefix("--\(flag)=") }).last,
         path.hasPrefix(bytes: "/")
       else { return nil }
-      return FlagFile(flag: flag, path: String(path))
+      return FlagReferencedFile(flag: flag, path: String(path))
     }
   }
 }
 
 extension BackupArchive {
   /// The files that the flags of `plan` name, and that this backup lacks.
-  func missingFlagFiles(of plan: ClusterPlan) -> [FlagFile] {
-    FlagFile.all(of: plan).filter { clusterFiles[$0.entry] == nil }
+  func missingFlagFiles(of plan: ClusterPlan) -> [FlagReferencedFile] {
+    FlagReferencedFile.all(of: plan).filter { clusterFiles[$0.entry] == nil }
   }
 }

@@ -10,7 +10,7 @@ import StoreClient
 
 /// Temporary store members that serve copies of a stopped host's data for a backup. Each is a
 /// single-member cluster on loopback, so it needs neither a quorum nor the host's old address.
-final class StoppedStore {
+final class TemporaryStoreMembers {
   private(set) var endpoints: [String] = []
   private let access: StoreAccess
   /// Prevents the host from starting during the backup.
@@ -23,35 +23,35 @@ final class StoppedStore {
   init?(ifNeededBy backup: ClusterBackup) async throws {
     let (plan, directory) = (backup.plan, backup.directory)
     let running = try ClusterProcesses(directory: directory)
-    let members = plan.members.filter { MemberData(path: directory.data(of: $0.name)).exists }
-    func isStopped() throws -> Bool {
+    let members = plan.members.filter { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
+    func isHostStopped() throws -> Bool {
       try !running.isSupervised()
         && (members.map(\.name) + plan.nodes).allSatisfy { try running.process($0) == nil }
     }
-    guard !members.isEmpty, try isStopped() else { return nil }
+    guard !members.isEmpty, try isHostStopped() else { return nil }
     var others = backup
     others.endpoints = plan.otherEndpoints
-    if (try? await others.newestMember()) != nil { return nil }
+    if (try? await others.mostUpToDateMember()) != nil { return nil }
     access = StoreAccess(plan: plan, directory: directory, loop: backup.loop)
     lock = try ClusterStart(
-      directory: directory, loop: backup.loop, options: try .none(), steps: StepPrinter()
+      directory: directory, loop: backup.loop, options: try .empty(), steps: StepPrinter()
     ).acquireLock()
     // The host may have started before the lock was taken.
-    guard try isStopped() else { return nil }
+    guard try isHostStopped() else { return nil }
     do {
       try Files.removeTree(path)
       for member in members { try await start(member) }
     } catch {
-      remove()
+      stopAndRemoveFiles()
       throw error
     }
-    backup.steps?.done("store", "the host is stopped; reading a copy of its data")
+    backup.steps?.printStep("store", "the host is stopped; reading a copy of its data")
     if !plan.otherEndpoints.isEmpty {
       printError("Warning: if this host stopped before the others, it lacks their last writes")
     }
   }
 
-  func remove() {
+  func stopAndRemoveFiles() {
     // If this fails, the processes die with this one, and the next backup removes the files.
     for process in processes where (try? process.signal(.kill)) != nil { _ = try? process.wait() }
     try? Files.removeTree(path)
@@ -65,7 +65,7 @@ final class StoppedStore {
       "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer,
       "--initial-cluster": "\(member.name)=\(peer)", "--listen-node-urls": "https://127.0.0.1:0",
     ]
-    let table = try ClusterCommands(access.plan, directory: access.directory).table
+    let table = try ClusterCommandLines(access.plan, directory: access.directory).table
     let original = table[member.name]?.arguments ?? []
     let arguments = zip(original, original.dropFirst()).map { flags[$0] ?? $1 }
     let log = try Files.open(data + ".log", [.write, .create])
@@ -79,13 +79,13 @@ final class StoppedStore {
   }
 
   private func copyData(of member: ClusterPlan.Member) throws -> String {
-    let (source, target) = (access.directory.data(of: member.name), "\(path)/\(member.name)")
+    let (source, target) = (access.directory.dataPath(of: member.name), "\(path)/\(member.name)")
     try Files.makeDirectories(target)
     // The store ignores --force-new-cluster if it finds the file `rescued`.
-    let names = try Files.list(source).filter { MemberData.isCurrent($0) && $0 != "rescued" }
+    let names = try Files.list(source).filter { MemberDataDirectory.isCurrentDataEntry($0) && $0 != "rescued" }
     let cp = ProcessSpecification(
       "/bin/cp", ["--archive", "--reflink=auto"] + names.map { "\(source)/\($0)" } + [target])
-    let run = try SubprocessRun(cp, input: Bytes(), timeout: .seconds(3600))
+    let run = try SubprocessResult(cp, input: Bytes(), timeout: .seconds(3600))
     guard run.hasSucceeded else { throw CommandError("cannot copy \(source): \(run.errorSummary)") }
     return target
   }
@@ -96,13 +96,13 @@ final class StoppedStore {
       let lastLine = (try? Files.read(log))?.text.split(byte: "\n").last ?? ""
       return CommandError(
         "cannot read the data of the stopped store: \(reason)\n  | \(lastLine)",
-        advice: "if the store is encrypted, check \(access.directory.key("store-encryption")); "
+        advice: "if the store is encrypted, check \(access.directory.privateKeyFile("store-encryption")); "
           + "otherwise take the backup on another host")
     }
     let store = HostStore(try access.client([url], timeout: .seconds(1)))
-    _ = try await store.closing {
+    _ = try await store.closingAfter {
       try await access.loop.pollUntil(within: .seconds(120), failure) { () -> Bool? in
-        if try process.poll() != nil {
+        if try process.reapIfExited() != nil {
           processes.removeLast()
           reason = "the store member has exited"
           throw failure()

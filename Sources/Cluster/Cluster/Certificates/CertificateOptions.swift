@@ -22,18 +22,18 @@ struct CertificateOptions {
     caValidity = durationIfGiven("ca-validity")
   }
 
-  func apply(to settings: inout CertificateValidity) throws(BadFlag) {
+  func apply(to settings: inout CertificateValidity) throws(InvalidFlagError) {
     if let leafValidity { settings.leafValidity = leafValidity }
     if let caValidity { settings.caValidity = caValidity }
     if let validationError = settings.validationError {
-      let (leaf, authority) = (Self.text(settings.leafValidity), Self.text(settings.caValidity))
-      throw BadFlag(
+      let (leaf, authority) = (Self.formatDuration(settings.leafValidity), Self.formatDuration(settings.caValidity))
+      throw InvalidFlagError(
         "cannot use --certificate-validity \(leaf) and --ca-validity \(authority): \(validationError)"
       )
     }
   }
 
-  private static func text(_ time: Duration) -> String {
+  private static func formatDuration(_ time: Duration) -> String {
     let seconds = time.components.seconds
     return seconds % 3600 == 0 ? "\(seconds / 3600)h" : "\(seconds)s"
   }

@@ -35,10 +35,10 @@ final class CertificateRenewalTimer {
 
   private func scheduleCheck(after delay: Duration) {
     if let timer { loop.cancel(timer) }
-    timer = loop.schedule(after: delay) { [weak self] in self?.check() }
+    timer = loop.schedule(after: delay) { [weak self] in self?.syncIfDue() }
   }
 
-  private func check() {
+  private func syncIfDue() {
     let now = Machine.wallTime()
     let idlePeriod = idlePeriod.flatMap { $0.contains(now) ? $0 : nil } ?? sync(at: now)
     self.idlePeriod = idlePeriod
@@ -49,13 +49,13 @@ final class CertificateRenewalTimer {
   }
 
   private func sync(at now: WallTime) -> Range<WallTime> {
-    func later(by time: Duration) -> WallTime {
+    func timeFromNow(by time: Duration) -> WallTime {
       WallTime(milliseconds: now.milliseconds + time.milliseconds)
     }
     do {
       // In a multi-host cluster, the host agent renews the certificates.
       guard let plan = try ClusterPlan.read(directory), plan.membership == nil else {
-        return now..<later(by: Self.idlePeriodMax)
+        return now..<timeFromNow(by: Self.idlePeriodMax)
       }
       let outcome = try CertificateSync(plan: plan, directory: directory).run()
       for (domain, step) in outcome.steps {
@@ -64,11 +64,11 @@ final class CertificateRenewalTimer {
       if outcome.issuedCount > 0 {
         logger.info("certificates renewed", ["count": outcome.issuedCount])
       }
-      return now..<max(later(by: .seconds(1)), min(outcome.nextDue, later(by: Self.idlePeriodMax)))
+      return now..<max(timeFromNow(by: .seconds(1)), min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax)))
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       logger.error("failed to renew certificates", ["error": reason])
-      return now..<later(by: Self.retryDelay)
+      return now..<timeFromNow(by: Self.retryDelay)
     }
   }
 }

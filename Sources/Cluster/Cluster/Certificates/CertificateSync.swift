@@ -21,7 +21,7 @@ struct CertificateSync {
   var createsMissingCAs = false
   var scope = Scope.everything
   /// The hosts that a rotation waits for, unless `isForced` is set.
-  var hosts = RotationPlan.Hosts()
+  var hosts = RotationPlan.ReportingHosts()
   var isForced = false
   /// Whether CAs that are not valid now are replaced. No other rotation step is taken then.
   var replacesInvalid = false
@@ -57,7 +57,7 @@ struct CertificateSync {
         for leaf in leaves where leaf.domain == domain {
           try syncLeaf(leaf, by: signer, at: now, &outcome)
         }
-        if domain == plan.domain(for: .api), scope != .authorities, !plan.isStoreOnly {
+        if domain == plan.effectiveDomain(for: .api), scope != .authorities, !plan.isStoreOnly {
           try updateKubeconfig()
         }
       } catch let failure as CommandError {
@@ -68,8 +68,8 @@ struct CertificateSync {
       throw CommandError(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
     }
     try files.ensureServiceAccountKey()
-    for (host, bundle) in AddOnHost.enabled(plan, in: directory) {
-      try host.updateTrust(of: bundle)
+    for (host, bundle) in AddOnHostFiles.enabledAddOns(plan, in: directory) {
+      try host.updateKubeconfigAndCAs(of: bundle)
     }
     try restartOutdatedControllerManagers()
     try lock.unlock()
@@ -96,7 +96,7 @@ struct CertificateSync {
       outcome.steps.append((domain, step))
       if step == .introduce { outcome.issuedCount += 1 }
     }
-    outcome.nextDue = min(outcome.nextDue, rotation.nextTime(from: authorities.rotationState))
+    outcome.nextDue = min(outcome.nextDue, rotation.nextStepTime(from: authorities.rotationState))
     return authorities.signer
   }
 
@@ -105,7 +105,7 @@ struct CertificateSync {
   {
     guard createsMissingCAs else {
       throw CommandError(
-        "the CA certificate \(directory.certificate(domain.caName)) and its key are missing",
+        "the CA certificate \(directory.certificateFile(domain.caName)) and its key are missing",
         advice: plan.membership == nil
           ? "restore them from a backup, or run 'keelson up' to create a new CA"
           : "copy pki/authorities.json from another host or from a backup")
@@ -119,7 +119,7 @@ struct CertificateSync {
   private func checkClock(_ now: WallTime, against authorities: TrustDomainCAs) throws {
     let start = authorities.signer.certificate.notBefore
     guard now < start else { return }
-    let path = directory.certificate(authorities.domain.caName)
+    let path = directory.certificateFile(authorities.domain.caName)
     throw CommandError(
       "the CA certificate \(path) is not valid before \(start.rfc3339), "
         + "but this host's clock shows \(now.rfc3339)",
@@ -131,7 +131,7 @@ struct CertificateSync {
     _ outcome: inout Outcome
   ) throws {
     let certificate: Certificate
-    if !renewsAll, let existing = try files.leaf(leaf.name),
+    if !renewsAll, let existing = try files.readLeafCertificate(leaf.name),
       leaf.isSatisfied(
         by: existing, signer: signer.certificate, at: now, validity: settings.leafValidity)
     {
@@ -146,7 +146,7 @@ struct CertificateSync {
   }
 
   private func updateKubeconfig() throws {
-    let desired = try Kubeconfig.of(plan, directory: directory).encoded
+    let desired = try Kubeconfig.makeSelfContained(plan, directory: directory).encoded
     if Files.exists(directory.kubeconfig), try Files.read(directory.kubeconfig) == desired {
       return
     }

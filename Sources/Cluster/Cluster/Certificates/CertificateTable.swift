@@ -15,27 +15,27 @@ struct CertificateTable {
     self.now = now
     let files = PKIDirectory(cluster: directory)
     // A corrupt service account key prevents the next start, so it is also an error here.
-    _ = try files.key(PKIDirectory.serviceAccounts)
+    _ = try files.readKey(PKIDirectory.serviceAccounts)
     let leaves = LeafCertificateSpec.all(of: plan, in: directory).sorted { $0.name < $1.name }
     for domain in plan.domains {
       if !plan.hasCAKeys {
-        for authority in try files.certificates(domain.caName) {
+        for authority in try files.readCertificates(domain.caName) {
           rows.append(
             row(
               domain.caName, domain, authority.lifetime,
               next: "managed by the control plane hosts"))
         }
       } else if let authorities = try TrustDomainCAs(reading: domain, from: files) {
-        add(authorities.rotationState, of: domain, under: plan.certificateValidity)
+        addCARows(authorities.rotationState, of: domain, under: plan.certificateValidity)
       } else {
-        add(domain.caName, domain, nil, next: "")
+        addCertificateRow(domain.caName, domain, nil, next: "")
       }
       for leaf in leaves where leaf.domain == domain {
-        let lifetime = try files.leaf(leaf.name)?.lifetime
-        let isOverdue = lifetime?.isOverdue(at: now) == true
+        let lifetime = try files.readLeafCertificate(leaf.name)?.lifetime
+        let isOverdue = lifetime?.isRenewalOverdue(at: now) == true
         isHealthy = isHealthy && !isOverdue
         let next = lifetime.map { "renews " + dueText($0.renewalTime) } ?? ""
-        add(
+        addCertificateRow(
           leaf.name, domain, lifetime, next: isOverdue ? "overdue: run keelson certs renew" : next)
       }
     }
@@ -43,24 +43,24 @@ struct CertificateTable {
 
   var text: String { TextTable.kubectl.text(rows) }
 
-  private mutating func add(
+  private mutating func addCARows(
     _ rotation: CARotationState, of domain: TrustDomain, under settings: CertificateValidity
   ) {
     var withoutPredecessors = rotation
     withoutPredecessors.predecessors = []
-    let due = dueText(withoutPredecessors.next(under: settings).due)
+    let due = dueText(withoutPredecessors.nextStep(under: settings).due)
     if let successor = rotation.successor {
-      add(domain.caName, domain, rotation.signer, next: "stops signing " + due)
-      add(domain.caName + " (new)", domain, successor, next: "starts signing " + due)
+      addCertificateRow(domain.caName, domain, rotation.signer, next: "stops signing " + due)
+      addCertificateRow(domain.caName + " (new)", domain, successor, next: "starts signing " + due)
     } else {
-      add(domain.caName, domain, rotation.signer, next: "rotation starts " + due)
+      addCertificateRow(domain.caName, domain, rotation.signer, next: "rotation starts " + due)
     }
     for old in rotation.predecessors {
       rows.append(row(domain.caName + " (old)", domain, old, next: "removed " + dueText(old.end)))
     }
   }
 
-  private mutating func add(
+  private mutating func addCertificateRow(
     _ name: String, _ domain: TrustDomain, _ lifetime: CertificateLifetime?, next: String
   ) {
     isHealthy = isHealthy && lifetime.map { $0.end > now && !$0.startsInFuture(at: now) } == true
@@ -85,6 +85,6 @@ struct CertificateTable {
   }
 
   private func remainingTime(until time: WallTime) -> String? {
-    time > now ? Age.text(seconds: (time.milliseconds - now.milliseconds) / 1000) : nil
+    time > now ? AgeFormatter.text(seconds: (time.milliseconds - now.milliseconds) / 1000) : nil
   }
 }

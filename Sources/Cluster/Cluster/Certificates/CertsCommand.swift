@@ -14,7 +14,7 @@ extension Command {
   private static let certsList = Command(
     "list", aliases: ["check-expiration"],
     summary: "List certificates; exit 1 if any is invalid or overdue for renewal.",
-    flags: { .ofCluster("keelson certs list") },
+    flags: { .forClusterCommand("keelson certs list") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, directory, _ in
         let table = try directory.withFilesLocked {
@@ -27,10 +27,10 @@ extension Command {
 
   private static let certsRenew = Command(
     "renew", summary: "Renew all certificates and their keys now, except the CAs.",
-    flags: { .ofCluster("keelson certs renew") },
+    flags: { .forClusterCommand("keelson certs renew") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, directory, loop in
-        try checkOwner(of: directory)
+        try requireOwnership(of: directory)
         let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
           .run(
             renewsAll: true)
@@ -46,7 +46,7 @@ extension Command {
     summary: "Rotate the CAs in three steps; each run performs the next step.",
     operands: .words(TrustDomain.allCases.map(\.caName)),
     flags: {
-      var flags = FlagSet.ofCluster(
+      var flags = FlagSet.forClusterCommand(
         "keelson certs rotate-ca",
         operands: "[\(TrustDomain.allCases.map(\.caName).joined(separator: "|"))]...")
       flags.declare(
@@ -57,11 +57,11 @@ extension Command {
     run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, directory, loop in
         let named = try values.operands.map { try domain(ofCA: $0, in: plan) }
-        try checkOwner(of: directory)
+        try requireOwnership(of: directory)
         let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-          .rotate(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
+          .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
         printSteps(outcome)
-        let steps = outcome.steps.filter { $0.domain == plan.domain(for: .api) }.map(\.step)
+        let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(\.step)
         if steps.contains(.introduce) {
           printOutput("Update every copy of the kubeconfig, then run this command again.")
         } else if steps.contains(.promote) {
@@ -75,10 +75,10 @@ extension Command {
 
   private static let certsReplace = Command(
     "replace-ca", summary: "Replace the CAs that have expired or are not valid yet.",
-    flags: { .ofCluster("keelson certs replace-ca") },
+    flags: { .forClusterCommand("keelson certs replace-ca") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, directory, loop in
-        try checkOwner(of: directory)
+        try requireOwnership(of: directory)
         let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
           .replaceInvalidAuthorities()
         let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
@@ -87,7 +87,7 @@ extension Command {
           return 0
         }
         // A host agent uploads newer CAs only when it connects or when the store changes.
-        _ = try Reconnection(directory: directory, loop: loop).restartHostAgent()
+        _ = try ServerReconnection(directory: directory, loop: loop).restartHostAgent()
         printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
         printOutput(
           plan.membership == nil
@@ -98,7 +98,7 @@ extension Command {
       }
     })
 
-  private static func checkOwner(of directory: ClusterDirectory) throws {
+  private static func requireOwnership(of directory: ClusterDirectory) throws {
     let owner = try Files.status(directory.clusterFile).owner
     guard owner == Machine.userID else {
       throw CommandError(
@@ -114,12 +114,12 @@ extension Command {
     }
   }
 
-  private static func domain(ofCA name: String, in plan: ClusterPlan) throws(BadFlag)
+  private static func domain(ofCA name: String, in plan: ClusterPlan) throws(InvalidFlagError)
     -> TrustDomain
   {
     guard let domain = TrustDomain(rawValue: name), plan.domains.contains(domain) else {
       let names = plan.domains.map(\.caName).joined(separator: ", ")
-      throw BadFlag("unknown CA \"\(name)\": expected \(names)")
+      throw InvalidFlagError("unknown CA \"\(name)\": expected \(names)")
     }
     return domain
   }

@@ -36,7 +36,7 @@ struct HostCertificateSync {
     let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {
-        outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop).renew(
+        outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop).renewCertificates(
           plan)
       } catch {
         // Otherwise the certificates still work, and the next check requests the names again.
@@ -59,8 +59,8 @@ struct HostCertificateSync {
     for var leaf in LeafCertificateSpec.all(of: plan, in: directory) {
       if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
       if !requiresAllNames { leaf.hostNames.removeAll { $0.hasSuffix(bytes: DenyList.domain) } }
-      guard let existing = try files.leaf(leaf.name),
-        let signer = try files.certificates(leaf.domain.caName).first,
+      guard let existing = try files.readLeafCertificate(leaf.name),
+        let signer = try files.readCertificates(leaf.domain.caName).first,
         leaf.isSatisfied(by: existing, signer: signer, at: now, validity: validity)
       else { return nil }
       due = min(due, existing.lifetime.renewalTime)
@@ -69,14 +69,14 @@ struct HostCertificateSync {
   }
 
   /// Returns when the next step of a CA rotation is due.
-  func nextRotationTime(hosts: RotationPlan.Hosts) throws -> WallTime {
+  func nextRotationTime(hosts: RotationPlan.ReportingHosts) throws -> WallTime {
     var rotation = RotationPlan(now: Machine.wallTime(), validity: plan.certificateValidity)
     rotation.hosts = hosts
     let times = try directory.withFilesLocked {
       try plan.domains.compactMap {
         try TrustDomainCAs(reading: $0, from: files)?.rotationState
       }
-    }.map(rotation.nextTime)
+    }.map(rotation.nextStepTime)
     return times.min() ?? WallTime(milliseconds: .max)
   }
 
@@ -84,14 +84,14 @@ struct HostCertificateSync {
   func hasApplied(_ authorities: SharedCAs) throws -> Bool {
     guard try SharedCAs.load(in: directory) == authorities else { return false }
     return try LeafCertificateSpec.all(of: plan, in: directory).allSatisfy { leaf in
-      guard let signer = try files.certificates(leaf.domain.caName).first else { return false }
-      return try files.certificates(leaf.name).first?.isSigned(by: signer) == true
+      guard let signer = try files.readCertificates(leaf.domain.caName).first else { return false }
+      return try files.readCertificates(leaf.name).first?.isSigned(by: signer) == true
     }
   }
 
   /// Performs the CA rotation steps that are due, and the next step for each of `domains`. A
   /// multi-host cluster records them in the store, where every host agent sees them.
-  func rotate(_ domains: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
+  func rotateCAs(_ domains: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
     guard plan.membership != nil else {
       return try CertificateSync(plan: plan, directory: directory, rotated: domains).run()
     }
@@ -102,10 +102,10 @@ struct HostCertificateSync {
       try StoreAccess(plan: plan, directory: directory, loop: loop)
         .client(otherEndpoints.isEmpty ? plan.endpoints : otherEndpoints))
     let deadline = Machine.now() + Self.pendingHostsTimeout
-    return try await store.closing {
+    return try await store.closingAfter {
       while true {
         do {
-          return try await rotate(domains, isForced: isForced, in: store)
+          return try await rotateCAs(domains, isForced: isForced, in: store)
         } catch let pending as LifecycleError {
           guard Machine.now() < deadline else { throw CommandError(pending) }
           try await loop.sleep(for: .milliseconds(200))
@@ -114,7 +114,7 @@ struct HostCertificateSync {
     }
   }
 
-  private func rotate(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
+  private func rotateCAs(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
     -> Outcome
   {
     let (current, revision) = try await store.sharedCAs()
@@ -125,7 +125,7 @@ struct HostCertificateSync {
     sync.rotated = domains
     sync.hosts = try await store.records().rotationHosts(of: plan, in: directory)
     sync.isForced = isForced
-    let (outcome, next) = try run(sync, on: current)
+    let (outcome, next) = try runStagedSync(sync, on: current)
     guard !outcome.steps.isEmpty else { return outcome }
     guard try await store.replace(casAtRevision: revision, with: next) else {
       throw CommandError(
@@ -151,7 +151,7 @@ struct HostCertificateSync {
     }
     var sync = try stagedSync()
     sync.replacesInvalid = true
-    var (outcome, next) = try run(sync, on: current)
+    var (outcome, next) = try runStagedSync(sync, on: current)
     guard !outcome.steps.isEmpty else { return outcome }
     next.generation = RestorePlan.caGeneration(
       after: current.generation, at: Machine.wallTime())
@@ -166,10 +166,10 @@ struct HostCertificateSync {
     return CertificateSync(plan: plan, directory: staging, scope: .authorities)
   }
 
-  private func run(_ sync: CertificateSync, on current: SharedCAs) throws
+  private func runStagedSync(_ sync: CertificateSync, on current: SharedCAs) throws
     -> (Outcome, SharedCAs)
   {
-    let (staging, key) = (sync.directory, try SymmetricKey.ofControlPlaneHost(in: directory))
+    let (staging, key) = (sync.directory, try SymmetricKey.requireClusterKey(in: directory))
     let result = Result {
       try staging.create()
       try current.unpack(into: staging, key: key)
@@ -185,9 +185,9 @@ struct HostCertificateSync {
 
 extension ClusterRecords {
   func rotationHosts(of plan: ClusterPlan, in directory: ClusterDirectory) throws
-    -> RotationPlan.Hosts
+    -> RotationPlan.ReportingHosts
   {
-    RotationPlan.Hosts(
+    RotationPlan.ReportingHosts(
       try allHosts(historyIn: directory), excluding: try plan.requireMembership().host.name,
       reports: reports, generation: authorities?.generation ?? 0)
   }

@@ -20,7 +20,7 @@ struct HostDenyLists {
       for revocation in history.revocations.values.sorted(by: { $0.time < $1.time }) {
         let backdating = CertificateProfile.backdating.milliseconds
         let limit = WallTime(milliseconds: revocation.time.milliseconds - backdating)
-        for leaf in revokedLeaves(revocation) {
+        for leaf in revokedLeafSpecs(revocation) {
           lists[leaf.domain, default: empty].commonNames[leaf.user] = limit
         }
       }
@@ -31,15 +31,15 @@ struct HostDenyLists {
     }
   }
 
-  private func revokedLeaves(_ revocation: HostRevocation) -> [LeafCertificateSpec] {
-    let hostLeaves = leaves(ofHost: revocation.name, roles: revocation.roles)
+  private func revokedLeafSpecs(_ revocation: HostRevocation) -> [LeafCertificateSpec] {
+    let hostLeaves = leafSpecs(ofHost: revocation.name, roles: revocation.roles)
     if revocation.includesSharedNames { return hostLeaves }
     // A CN is shared if a host with another name has it too.
-    let shared = Set(leaves(ofHost: "_", roles: revocation.roles).map(\.user))
+    let shared = Set(leafSpecs(ofHost: "_", roles: revocation.roles).map(\.user))
     return hostLeaves.filter { !shared.contains($0.user) }
   }
 
-  private func leaves(ofHost name: String, roles: HostRoles) -> [LeafCertificateSpec] {
+  private func leafSpecs(ofHost name: String, roles: HostRoles) -> [LeafCertificateSpec] {
     var other = plan
     other.setMembership(
       HostMembership(

@@ -13,7 +13,7 @@ extension Command {
   static let certsIssue = Command(
     "issue", summary: "Issue a store client certificate for a custom reconciler (controller).",
     flags: {
-      var flags = FlagSet.ofCluster("keelson certs issue", operands: "NAME")
+      var flags = FlagSet.forClusterCommand("keelson certs issue", operands: "NAME")
       flags.declare(
         "desired", .text,
         help: "key prefix in the store (etcd) where the reconciler reads the desired state; "
@@ -41,7 +41,7 @@ private struct ReconcilerCertificate {
   /// The name of the role, and the certificate's CN and O. Its prefix keeps it distinct from the
   /// built-in roles and users.
   let role: String
-  let keys: ReconcilerKeys
+  let keys: ReconcilerPrefixes
   let directory: String
 
   private static let files = (
@@ -53,18 +53,18 @@ private struct ReconcilerCertificate {
     guard values.operands.count == 1, let name = values.operands.first,
       (1...50).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains)
     else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "expected one name for the reconciler (the controller that will use the certificate); "
           + "use at most 50 lowercase letters, digits and hyphens")
     }
     let (desired, actual) = (values.text("desired"), values.text("actual"))
     do {
-      keys = try ReconcilerKeys(desired: desired, actual: actual)
+      keys = try ReconcilerPrefixes(desired: desired, actual: actual)
     } catch {
-      throw BadFlag(error.description)
+      throw InvalidFlagError(error.description)
     }
     if [desired, actual].contains(where: { Array($0.utf8).contains("{cn}".utf8) }) {
-      throw BadFlag(
+      throw InvalidFlagError(
         "the key prefixes in --desired and --actual cannot contain the reserved string {cn}; "
           + "choose a prefix without it")
     }
@@ -72,18 +72,18 @@ private struct ReconcilerCertificate {
     directory = try resolvedDirectory(values.givenText("out") ?? name)
     // The client.json of a cluster's directory must not be replaced.
     if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
-      throw BadFlag(
+      throw InvalidFlagError(
         "refusing to overwrite \(directory)/client.json, which belongs to another client; "
           + "use --out to choose another directory")
     }
   }
 
   func issue(loop: EventLoop) async throws {
-    let domain = plan.domain(for: .storeClients)
+    let domain = plan.effectiveDomain(for: .storeClients)
     // The lock also keeps two runs of this command from losing each other's role.
     let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
-    guard Files.exists(cluster.key(domain.caName)),
+    guard Files.exists(cluster.privateKeyFile(domain.caName)),
       let authorities = try TrustDomainCAs(
         reading: domain, from: PKIDirectory(cluster: cluster))
     else {
@@ -97,7 +97,7 @@ private struct ReconcilerCertificate {
     let client = try StoreAccess(plan: plan, directory: cluster, loop: loop).client()
     try await addRole(client)
     await client.close()
-    try write(pair)
+    try writeClientFiles(pair)
     try lock.unlock()
     printOutput(
       "Issued a certificate for the role \(role), valid until \(pair.certificate.notAfter.rfc3339)."
@@ -149,8 +149,8 @@ private struct ReconcilerCertificate {
     _ = try await client.applyCertificateRoles(document: Bytes(updated.text(.indented) + "\n"))
   }
 
-  private func write(_ pair: CertifiedKey) throws {
-    let endpoints = try JSONValue(parsing: plan.clientFile(directory: cluster))["endpoints"] ?? []
+  private func writeClientFiles(_ pair: CertifiedKey) throws {
+    let endpoints = try JSONValue(parsing: plan.clientFileContents(directory: cluster))["endpoints"] ?? []
     let clientFile: JSONValue = [
       "endpoints": endpoints, "cacert": .string(Self.files.authority),
       "cert": .string(Self.files.certificate), "key": .string(Self.files.key),

@@ -49,31 +49,31 @@ struct LeafCertificateSpec {
     -> [LeafCertificateSpec]
   {
     // The members need their certificates even if that file is damaged, which `status` reports.
-    if let sidecars = try? SidecarPlan(store: plan, directory: directory).read() {
+    if let sidecars = try? SidecarPlan(store: plan, directory: directory).readPlan() {
       return all(of: sidecars, in: directory, withAddOns: false)
     }
     let routableAddresses = plan.routableAddress(in: directory).map { ["\($0)"] } ?? []
     let network = plan.activeNetwork(in: directory)
-    var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: routableAddresses) }
-    leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: routableAddresses) }
-    leaves += plan.components.map { storeClient($0.name, role: $0.role) }
+    var leaves = plan.members.flatMap { Self.leafSpecs(of: $0, in: plan, at: routableAddresses) }
+    leaves += plan.apiServers.flatMap { Self.leafSpecs(of: $0, in: plan, at: routableAddresses) }
+    leaves += plan.components.map { storeClientSpec($0.name, role: $0.role) }
     if plan.isStoreOnly {
-      leaves += ClusterComponent.Role.allCases.compactMap { sidecar($0, in: plan) }
+      leaves += ClusterComponent.Role.allCases.compactMap { sidecarSpec($0, in: plan) }
     }
-    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan, at: network?.site(of: $0)) }
+    leaves += plan.nodes.flatMap { Self.leafSpecs(ofNode: $0, in: plan, at: network?.site(of: $0)) }
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += controlPlaneLeaves }
     let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
-    leaves += plan.membership.map(Self.leaves(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
+    leaves += plan.membership.map(Self.leafSpecs(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
     if let uid = plan.membership?.host.uid {
       for index in leaves.indices where leaves[index].isRevocable {
         leaves[index].hostNames.append(hostName(ofUID: uid))
       }
     }
     if withAddOns {
-      leaves += AddOnHost.enabled(plan, in: directory).flatMap { $0.leafCertificates(of: $1) }
+      leaves += AddOnHostFiles.enabledAddOns(plan, in: directory).flatMap { $0.leafCertificates(of: $1) }
     }
-    for index in leaves.indices { leaves[index].domain = plan.domain(for: leaves[index].domain) }
+    for index in leaves.indices { leaves[index].domain = plan.effectiveDomain(for: leaves[index].domain) }
     return leaves
   }
 
@@ -84,11 +84,11 @@ struct LeafCertificateSpec {
   ) -> Bool {
     certificate.isSigned(by: signer) && addresses.allSatisfy(certificate.covers(address:))
       && (name == Self.hollowFile || hostNames.allSatisfy(certificate.covers(hostName:)))
-      && !certificate.lifetime.isDue(at: now, validity: validity)
+      && !certificate.lifetime.isRenewalDue(at: now, validity: validity)
   }
 
   /// Returns the organization (O) by which a bootstrap server identifies one host.
-  static func group(ofUID uid: String) -> String { "host:" + uid }
+  static func organization(ofUID uid: String) -> String { "host:" + uid }
 
   /// Returns the DNS name by which a deny list selects the client certificates of one host.
   static func hostName(ofUID uid: String) -> String { uid + DenyList.domain }
@@ -98,7 +98,7 @@ struct LeafCertificateSpec {
   var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
 
   /// Returns the store client certificate of a node's agent, proxy and DNS server.
-  static func storeClient(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
+  static func storeClientSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
     plan.hasNodePorts
       ? LeafCertificateSpec(
         name: "nodes/\(node)", domain: .storeNodes, user: node, groups: ["node"])
@@ -108,15 +108,15 @@ struct LeafCertificateSpec {
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if
   /// this host has none for the role.
-  static func sidecar(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> LeafCertificateSpec? {
+  static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> LeafCertificateSpec? {
     // It is the certificate of the first copy of `keelson up`, so a running sidecar's certificate
     // is still renewed after the store has become a cluster.
     let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
     let isIssued = plan.isStoreOnly || plan.components.contains { $0.name == name }
-    return isIssued ? storeClient(name, role: role) : nil
+    return isIssued ? storeClientSpec(name, role: role) : nil
   }
 
-  private static func storeClient(_ name: String, role: ClusterComponent.Role)
+  private static func storeClientSpec(_ name: String, role: ClusterComponent.Role)
     -> LeafCertificateSpec
   {
     LeafCertificateSpec(
@@ -145,10 +145,10 @@ struct LeafCertificateSpec {
       hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
   }
 
-  private static func leaves(
+  private static func leafSpecs(
     of member: ClusterPlan.Member, in plan: ClusterPlan, at routableAddresses: [String]
   ) -> [LeafCertificateSpec] {
-    func leaf(_ suffix: String, _ domain: TrustDomain, _ usage: CertificateProfile.Usage)
+    func makeLeafSpec(_ suffix: String, _ domain: TrustDomain, _ usage: CertificateProfile.Usage)
       -> LeafCertificateSpec
     {
       let isPeer = domain == .storePeers
@@ -159,11 +159,11 @@ struct LeafCertificateSpec {
         addresses: ["127.0.0.1", "::1"]
           + (isPeer && plan.membership == nil ? [] : routableAddresses))
     }
-    return [leaf("peer", .storePeers, .both), leaf("server", .storeClients, .server)]
-      + (plan.hasSingleCA ? [] : [leaf("nodes", .storeNodes, .server)])
+    return [makeLeafSpec("peer", .storePeers, .both), makeLeafSpec("server", .storeClients, .server)]
+      + (plan.hasSingleCA ? [] : [makeLeafSpec("nodes", .storeNodes, .server)])
   }
 
-  private static func leaves(
+  private static func leafSpecs(
     of server: ClusterAPIServer, in plan: ClusterPlan, at routableAddresses: [String]
   ) -> [LeafCertificateSpec] {
     let extraNames =
@@ -182,18 +182,18 @@ struct LeafCertificateSpec {
     ]
   }
 
-  private static func leaves(of membership: HostMembership) -> [LeafCertificateSpec] {
+  private static func leafSpecs(of membership: HostMembership) -> [LeafCertificateSpec] {
     let host = membership.host
     let client = LeafCertificateSpec(
-      name: hostFile, domain: .storeNodes, user: host.name, groups: [group(ofUID: host.uid)])
+      name: hostFile, domain: .storeNodes, user: host.name, groups: [organization(ofUID: host.uid)])
     let bootstrapServer = LeafCertificateSpec(
       name: bootstrapServerFile, domain: .storeNodes, user: host.name, usage: .server,
       addresses: ["\(host.address)"])
     return host.roles.contains(.controlPlane) ? [client, bootstrapServer] : [client]
   }
 
-  private static func leaves(
-    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.Site?
+  private static func leafSpecs(
+    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NamespaceSite?
   ) -> [LeafCertificateSpec] {
     let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
     // Pods trust the agents' CA, and a joining host chooses its own address. It must not get a
@@ -203,7 +203,7 @@ struct LeafCertificateSpec {
       || !plan.roles.contains(.controlPlane)
         && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
     return [
-      storeClient(ofNode: node, in: plan),
+      storeClientSpec(ofNode: node, in: plan),
       LeafCertificateSpec(
         name: "api/\(node)", domain: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
       // API servers verify the node's name, and other clients its address.

@@ -14,25 +14,25 @@ struct PKIDirectory {
   static let serviceAccounts = "service-accounts"
 
   private static let deletionAdvice = "delete the file so that it is regenerated"
-  private static let bundles = ParsedFiles { try Certificate.all(inPEM: $0) }
-  private static let keys = ParsedFiles { try PrivateKey(pem: $0) }
+  private static let bundles = ParsedFileCache { try Certificate.parseAll(inPEM: $0) }
+  private static let keys = ParsedFileCache { try PrivateKey(pem: $0) }
 
   /// Reads the certificates in one file. Returns none if the file is missing.
-  func certificates(_ name: String, ifDamaged advice: String = deletionAdvice) throws
+  func readCertificates(_ name: String, ifDamaged advice: String = deletionAdvice) throws
     -> [Certificate]
   {
-    try read(cluster.certificate(name), advice, Self.bundles) ?? []
+    try readParsed(cluster.certificateFile(name), advice, Self.bundles) ?? []
   }
 
-  func key(_ name: String, ifDamaged advice: String = deletionAdvice) throws -> PrivateKey? {
-    try read(cluster.key(name), advice, Self.keys)
+  func readKey(_ name: String, ifDamaged advice: String = deletionAdvice) throws -> PrivateKey? {
+    try readParsed(cluster.privateKeyFile(name), advice, Self.keys)
   }
 
   /// Reads a leaf certificate. Returns nil if it or its key is missing or damaged, or if they do
   /// not match. Such a certificate can be issued again without loss.
-  func leaf(_ name: String) throws -> Certificate? {
-    let (path, keyPath) = (cluster.certificate(name), cluster.key(name))
-    guard let pem = try bytes(path), let keyPEM = try bytes(keyPath),
+  func readLeafCertificate(_ name: String) throws -> Certificate? {
+    let (path, keyPath) = (cluster.certificateFile(name), cluster.privateKeyFile(name))
+    guard let pem = try readIfPresent(path), let keyPEM = try readIfPresent(keyPath),
       let leaf = try? Self.bundles.value(of: path, contents: pem).first,
       let key = try? Self.keys.value(of: keyPath, contents: keyPEM)
     else { return nil }
@@ -40,13 +40,13 @@ struct PKIDirectory {
   }
 
   func write(_ certificates: [Certificate], as name: String) throws {
-    try write(cluster.certificate(name), mode: 0o644) {
+    try writeFile(cluster.certificateFile(name), mode: 0o644) {
       Bytes(joining: try certificates.map { try $0.pem() })
     }
   }
 
   func write(_ key: PrivateKey, as name: String) throws {
-    try write(cluster.key(name), mode: 0o600, key.pem)
+    try writeFile(cluster.privateKeyFile(name), mode: 0o600, key.pem)
   }
 
   /// Replaces a leaf and its key. `TLSContext` relies on the order of these steps to find a
@@ -55,12 +55,12 @@ struct PKIDirectory {
     let pendingName = name + TLSCredentials.pendingSuffix
     try write(pair.key, as: pendingName)
     // The component that uses the key must be able to read its replacement.
-    if let old = try? Files.status(cluster.key(name)), old.owner != Machine.userID {
-      try Files.setOwner(cluster.key(pendingName), user: old.owner, group: old.group)
+    if let old = try? Files.status(cluster.privateKeyFile(name)), old.owner != Machine.userID {
+      try Files.setOwner(cluster.privateKeyFile(pendingName), user: old.owner, group: old.group)
     }
     try write([pair.certificate], as: pendingName)
-    try move(cluster.key(pendingName), to: cluster.key(name))
-    try move(cluster.certificate(pendingName), to: cluster.certificate(name))
+    try move(cluster.privateKeyFile(pendingName), to: cluster.privateKeyFile(name))
+    try move(cluster.certificateFile(pendingName), to: cluster.certificateFile(name))
   }
 
   /// Completes a replacement that was interrupted between its two renames. This matters for a
@@ -68,11 +68,11 @@ struct PKIDirectory {
   func finishReplacement(of name: String) throws {
     let pendingName = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
-      guard Files.exists(cluster.certificate(pendingName)), !Files.exists(cluster.key(pendingName))
+      guard Files.exists(cluster.certificateFile(pendingName)), !Files.exists(cluster.privateKeyFile(pendingName))
       else {
         return
       }
-      try move(cluster.certificate(pendingName), to: cluster.certificate(name))
+      try move(cluster.certificateFile(pendingName), to: cluster.certificateFile(name))
     }
   }
 
@@ -87,17 +87,17 @@ struct PKIDirectory {
   /// Creates the service account signing key and its public key if either is missing.
   func ensureServiceAccountKey() throws {
     let name = Self.serviceAccounts
-    let existing = try key(name)
-    if existing != nil, Files.exists(cluster.publicKey(name)) { return }
+    let existing = try readKey(name)
+    if existing != nil, Files.exists(cluster.publicKeyFile(name)) { return }
     let key = try existing ?? PrivateKey.generate()
     try write(key, as: name)
-    try write(cluster.publicKey(name), mode: 0o644) { try PublicKey(of: key).pem() }
+    try writeFile(cluster.publicKeyFile(name), mode: 0o644) { try PublicKey(of: key).pem() }
   }
 
-  private func read<Value>(
-    _ path: String, _ advice: String, _ parsed: ParsedFiles<Value>
+  private func readParsed<Value>(
+    _ path: String, _ advice: String, _ parsed: ParsedFileCache<Value>
   ) throws -> Value? {
-    guard let bytes = try bytes(path) else { return nil }
+    guard let bytes = try readIfPresent(path) else { return nil }
     do {
       return try parsed.value(of: path, contents: bytes)
     } catch {
@@ -105,7 +105,7 @@ struct PKIDirectory {
     }
   }
 
-  private func bytes(_ path: String) throws -> Bytes? {
+  private func readIfPresent(_ path: String) throws -> Bytes? {
     do {
       return try Files.read(path)
     } catch {
@@ -114,7 +114,7 @@ struct PKIDirectory {
     }
   }
 
-  private func write(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
+  private func writeFile(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
     do {
       try Files.makeDirectories(Files.directory(of: path))
       try Files.replace(path, with: try encode(), mode: mode)

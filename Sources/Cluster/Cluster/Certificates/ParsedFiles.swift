@@ -4,7 +4,7 @@ import Base
 ///
 /// OpenSSL needs up to a millisecond for a key or a certificate, and the host agent checks dozens
 /// of them after each change to the cluster's records.
-struct ParsedFiles<Value: Sendable>: Sendable {
+struct ParsedFileCache<Value: Sendable>: Sendable {
   private let parse: @Sendable (Bytes) throws -> Value
   private let entries = Guarded<[String: (contents: Bytes, value: Value)]>([:])
 
@@ -13,9 +13,9 @@ struct ParsedFiles<Value: Sendable>: Sendable {
   }
 
   func value(of path: String, contents: Bytes) throws -> Value {
-    if let entry = entries.with({ $0[path] }), entry.contents == contents { return entry.value }
+    if let entry = entries.withLock({ $0[path] }), entry.contents == contents { return entry.value }
     let value = try parse(contents)
-    entries.with { $0[path] = (contents, value) }
+    entries.withLock { $0[path] = (contents, value) }
     return value
   }
 }

@@ -27,10 +27,10 @@ struct SharedCAs: Hashable, Sendable {
     var trusted: [String: String] = [:]
     var keys = JSONObject()
     for domain in plan.domains {
-      trusted[domain.caName] = try Files.read(directory.certificate(domain.caName)).text
+      trusted[domain.caName] = try Files.read(directory.certificateFile(domain.caName)).text
     }
-    for name in Self.keyNames where Files.exists(directory.key(name)) {
-      keys[name] = .string(try Files.read(directory.key(name)).text)
+    for name in Self.keyNames where Files.exists(directory.privateKeyFile(name)) {
+      keys[name] = .string(try Files.read(directory.privateKeyFile(name)).text)
     }
     self.trusted = trusted
     sealedKeys = key.seal(Bytes(JSONValue.object(keys).text()), context: Self.context)
@@ -66,31 +66,31 @@ struct SharedCAs: Hashable, Sendable {
         newest = saved
       }
       try Files.update(directory.sharedCAsFile, to: Bytes(newest.json.text(.indented) + "\n"))
-      try newest.unpack(into: directory, key: try SymmetricKey.ofCluster(in: directory))
+      try newest.unpack(into: directory, key: try SymmetricKey.readClusterKey(in: directory))
     }
   }
 
   /// Writes the CA certificates, and also the private keys if the cluster key is given.
   func unpack(into directory: ClusterDirectory, key: SymmetricKey?) throws {
     if let key {
-      let keys = try keys(decryptedWith: key)
+      let keys = try privateKeys(decryptedWith: key)
       for name in Self.keyNames {
         if let pem = keys[name]?.string {
-          try Files.update(directory.key(name), to: Bytes(pem))
+          try Files.update(directory.privateKeyFile(name), to: Bytes(pem))
         } else {
-          try Files.removeTree(directory.key(name))
+          try Files.removeTree(directory.privateKeyFile(name))
         }
       }
     }
     for domain in TrustDomain.allCases {
       guard let pem = trusted[domain.caName] else { continue }
-      try Files.update(directory.certificate(domain.caName), to: Bytes(pem), mode: 0o644)
+      try Files.update(directory.certificateFile(domain.caName), to: Bytes(pem), mode: 0o644)
     }
   }
 
   /// Returns the current signing CA of each trust domain.
   func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
-    let keys = try keys(decryptedWith: key)
+    let keys = try privateKeys(decryptedWith: key)
     return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
       guard let certificates = trusted[domain.caName], let pem = keys[domain.caName]?.string
       else { return }
@@ -100,7 +100,7 @@ struct SharedCAs: Hashable, Sendable {
     }
   }
 
-  private func keys(decryptedWith key: SymmetricKey) throws -> JSONValue {
+  private func privateKeys(decryptedWith key: SymmetricKey) throws -> JSONValue {
     guard let text = key.open(sealedKeys, context: Self.context),
       let keys = try? JSONValue(parsing: text)
     else {
@@ -122,7 +122,7 @@ struct SharedCAs: Hashable, Sendable {
 
 extension SymmetricKey {
   /// Reads the key that control plane hosts share. Returns nil on other hosts.
-  static func ofCluster(in directory: ClusterDirectory) throws -> SymmetricKey? {
+  static func readClusterKey(in directory: ClusterDirectory) throws -> SymmetricKey? {
     guard Files.exists(directory.clusterKey) else { return nil }
     let digits = try Files.read(directory.clusterKey).text.filter { !$0.isWhitespace }
     guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
@@ -133,8 +133,8 @@ extension SymmetricKey {
     return key
   }
 
-  static func ofControlPlaneHost(in directory: ClusterDirectory) throws -> SymmetricKey {
-    guard let key = try ofCluster(in: directory) else {
+  static func requireClusterKey(in directory: ClusterDirectory) throws -> SymmetricKey {
+    guard let key = try readClusterKey(in: directory) else {
       throw CommandError(
         "\(directory.clusterKey) is missing",
         advice: "copy pki/cluster.key from another control plane host")

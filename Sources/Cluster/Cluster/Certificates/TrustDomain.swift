@@ -29,9 +29,9 @@ extension ClusterPlan {
   var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasSingleCA } }
 
   /// Returns the trust domain whose CA is used for the given one.
-  func domain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
+  func effectiveDomain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
 
   public func caBundlePath(_ kind: TrustDomain, in directory: ClusterDirectory) -> String {
-    directory.certificate(domain(for: kind).caName)
+    directory.certificateFile(effectiveDomain(for: kind).caName)
   }
 }

@@ -22,13 +22,13 @@ struct TrustDomainCAs {
   /// Reads the trust domain's files, and returns nil if it has none yet. Throws if only the
   /// certificate or only the key exists, because the other file may be recoverable.
   init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
-    let paths = [files.cluster.certificate(domain.caName), files.cluster.key(domain.caName)]
+    let paths = [files.cluster.certificateFile(domain.caName), files.cluster.privateKeyFile(domain.caName)]
     let advice =
       "restore \(domain.caName).crt and \(domain.caName).key from a backup, "
       + "or delete both files and run 'keelson up' to create a new CA"
     guard paths.contains(where: Files.exists) else { return nil }
-    var trusted = try files.certificates(domain.caName, ifDamaged: advice)
-    guard !trusted.isEmpty, let key = try files.key(domain.caName, ifDamaged: advice) else {
+    var trusted = try files.readCertificates(domain.caName, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.readKey(domain.caName, ifDamaged: advice) else {
       throw CommandError("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
     }
     func extractCA(_ key: PrivateKey) -> CertificateAuthority? {
@@ -42,7 +42,7 @@ struct TrustDomainCAs {
         advice: advice)
     }
     (self.domain, self.files, self.signer) = (domain, files, signer)
-    successor = try files.key(domain.caName + Self.successorSuffix).flatMap(extractCA)
+    successor = try files.readKey(domain.caName + Self.successorSuffix).flatMap(extractCA)
     predecessors = trusted
   }
 
@@ -74,34 +74,34 @@ struct TrustDomainCAs {
     switch step {
     case .introduce:
       // Some clients try only the first CA with a given name, so each CA has a unique name.
-      let name = "keelson \(domain.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
+      let name = "keelson \(domain.title) \(Hex.zeroPadded(Machine.randomUInt64()).prefix(8))"
       let newCA = try Self.createCA(named: name, settings, now)
       try files.write(newCA.key, as: next)
       successor = newCA
     case .promote:
       guard let promoted = successor else { preconditionFailure("only a successor is promoted") }
-      try files.move(files.cluster.key(next), to: files.cluster.key(domain.caName))
+      try files.move(files.cluster.privateKeyFile(next), to: files.cluster.privateKeyFile(domain.caName))
       predecessors.insert(signer.certificate, at: 0)
       (signer, successor) = (promoted, nil)
     case .retire(let index): predecessors.remove(at: index)
     case .withdraw:
       successor = nil
-      try writeTrusted()
-      return try Files.remove(files.cluster.key(next))
+      try writeTrustBundle()
+      return try Files.remove(files.cluster.privateKeyFile(next))
     }
-    try writeTrusted()
+    try writeTrustBundle()
   }
 
   /// Moves the signer to the front of the bundle after an interrupted promotion. The controller
   /// manager signs with the first certificate.
   func moveSignerFirst() throws {
-    guard try files.certificates(domain.caName).first?.belongs(to: signer.key) != true else {
+    guard try files.readCertificates(domain.caName).first?.belongs(to: signer.key) != true else {
       return
     }
-    try writeTrusted()
+    try writeTrustBundle()
   }
 
-  private func writeTrusted() throws {
+  private func writeTrustBundle() throws {
     let withKeys = [signer, successor].compactMap { $0?.certificate }
     try files.write(withKeys + predecessors, as: domain.caName)
   }

@@ -13,7 +13,7 @@ struct ClusterChecks {
   let isForProduction: Bool
 
   func run(into report: inout DoctorReport) async {
-    await report.check("cluster") {
+    await report.runCheck("cluster") {
       let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
       let results = health.findings.map { finding -> CheckResult in
         let fix = finding.fix.split(byte: "\n").joined(separator: "; ")
@@ -23,9 +23,9 @@ struct ClusterChecks {
       return results.isEmpty ? [.passed("'keelson status' finds no problems")] : results
     }
     guard (try? ClusterProcesses(directory: directory).isSupervised()) == true else { return }
-    await report.check("privileges") { try privileges() }
-    await report.check("hosts") { try hosts() }
-    await report.check("pod network") {
+    await report.runCheck("privileges") { try checkPrivileges() }
+    await report.runCheck("hosts") { try checkHostConnectivity() }
+    await report.runCheck("pod network") {
       let check = PodNetworkCheck(
         plan: plan, directory: directory, loop: loop, includesOtherHosts: true)
       guard let result = try await check.run(timeout: .seconds(5)) else { return [] }
@@ -34,16 +34,16 @@ struct ClusterChecks {
     }
   }
 
-  private func privileges() throws -> [CheckResult] {
+  private func checkPrivileges() throws -> [CheckResult] {
     guard Machine.userID == 0 else { return [] }
-    guard let (text, fix) = try UnprivilegedStart.problem(in: directory) else {
+    guard let (text, fix) = try UnprivilegedStart.runningAsRootProblem(in: directory) else {
       return [.passed("the store, the control plane, DNS and the add-ons run without root")]
     }
     return [isForProduction ? .failed(text, fix: fix) : .warning(text, fix: fix)]
   }
 
   /// Connects to each port that this host uses on the other hosts.
-  private func hosts() throws -> [CheckResult] {
+  private func checkHostConnectivity() throws -> [CheckResult] {
     let hosts = try plan.otherHosts(in: directory)
     guard !hosts.isEmpty else { return [] }
     let findings = hosts.compactMap { host -> CheckResult? in

@@ -6,7 +6,7 @@ extension Command {
   public static let doctor = Command(
     "doctor", summary: "Check this host and the cluster, and show how to fix problems."
   ) {
-    var flags = FlagSet.ofCluster("keelson doctor")
+    var flags = FlagSet.forClusterCommand("keelson doctor")
     flags.declare(
       "production", .boolean,
       help: "also check the items of 'keelson help production'; run on a control plane host")
@@ -32,7 +32,7 @@ extension Command {
             await ProductionChecks(store: store).run(into: &report)
           }
         } else {
-          report.add("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
+          report.addResults("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
         }
         printOutput("\n" + report.summary)
         return report.failureCount == 0 ? 0 : 1

@@ -29,31 +29,31 @@ struct DoctorReport {
   }
 
   /// Runs a check. An error counts as a failure, and the remaining checks still run.
-  mutating func check(_ name: String, _ body: () async throws -> [CheckResult]) async {
+  mutating func runCheck(_ name: String, _ body: () async throws -> [CheckResult]) async {
     do {
-      add(name, try await body())
+      addResults(name, try await body())
     } catch let error as CommandError {
-      add(name, [.failed(error.message, fix: error.advice)])
+      addResults(name, [.failed(error.message, fix: error.advice)])
     } catch {
-      add(name, [.failed("cannot run this check: \(error)", fix: "")])
+      addResults(name, [.failed("cannot run this check: \(error)", fix: "")])
     }
   }
 
-  mutating func add(_ name: String, _ findings: [CheckResult]) {
+  mutating func addResults(_ name: String, _ findings: [CheckResult]) {
     for finding in findings {
       switch finding {
-      case .passed(let text): Self.show("ok", name, text, fix: "")
+      case .passed(let text): Self.printResult("ok", name, text, fix: "")
       case .warning(let text, let fix):
         warningCount += 1
-        Self.show("WARN", name, text, fix: fix)
+        Self.printResult("WARN", name, text, fix: fix)
       case .failed(let text, let fix):
         failureCount += 1
-        Self.show("FAIL", name, text, fix: fix)
+        Self.printResult("FAIL", name, text, fix: fix)
       }
     }
   }
 
-  private static func show(_ status: String, _ name: String, _ text: String, fix: String) {
+  private static func printResult(_ status: String, _ name: String, _ text: String, fix: String) {
     func padded(_ text: String, _ width: Int) -> String {
       text + String(repeating: " ", count: max(1, width - text.count))
     }

@@ -11,15 +11,15 @@ struct HostChecks {
   let directory: ClusterDirectory
 
   func run(into report: inout DoctorReport) async {
-    await report.check("containers") { try containers() }
-    await report.check("disk") { try disk() }
-    await report.check("ports") { try ports() }
-    await report.check("firewall") { try firewall() }
-    await report.check("nftables") { try unmanagedChains() }
-    await report.check("registries") { try registries() }
+    await report.runCheck("containers") { try checkContainerSupport() }
+    await report.runCheck("disk") { try checkDisk() }
+    await report.runCheck("ports") { try checkPorts() }
+    await report.runCheck("firewall") { try checkFirewall() }
+    await report.runCheck("nftables") { try checkUnmanagedChains() }
+    await report.runCheck("registries") { try checkRegistries() }
   }
 
-  private func unmanagedChains() throws -> [CheckResult] {
+  private func checkUnmanagedChains() throws -> [CheckResult] {
     guard Machine.userID == 0 else { return [] }
     return try NFTablesReader.unmanagedDropChains().map {
       .warning(
@@ -28,12 +28,12 @@ struct HostChecks {
     }
   }
 
-  private func registries() throws -> [CheckResult] {
+  private func checkRegistries() throws -> [CheckResult] {
     guard let problem = directory.registriesProblem else { return [] }
     return [.failed(problem, fix: "fix the file; until then, every image pull fails")]
   }
 
-  private func containers() throws -> [CheckResult] {
+  private func checkContainerSupport() throws -> [CheckResult] {
     if let plan, !plan.roles.contains(.node) { return [] }
     let usesProcesses = plan?.nodeSettings.runtime == .process
     guard Machine.userID == 0 || plan?.nodeSettings.runtime == .containers, !usesProcesses else {
@@ -57,7 +57,7 @@ struct HostChecks {
     return findings.isEmpty ? [.passed("the host meets the requirements for pods")] : findings
   }
 
-  private func disk() throws -> [CheckResult] {
+  private func checkDisk() throws -> [CheckResult] {
     var path = directory.path
     while !Files.exists(path), path.utf8.count > 1 { path = Files.directory(of: path) }
     let disk = try HostHealth.Disk(measuring: path)
@@ -71,7 +71,7 @@ struct HostChecks {
   }
 
   /// Finds other programs on the ports of components that are not running.
-  private func ports() throws -> [CheckResult] {
+  private func checkPorts() throws -> [CheckResult] {
     guard let plan else { return [] }
     let processes = try ClusterProcesses(directory: directory)
     let usedPorts = try plan.listeners.filter {
@@ -84,18 +84,18 @@ struct HostChecks {
     }
   }
 
-  private func firewall() throws -> [CheckResult] {
+  private func checkFirewall() throws -> [CheckResult] {
     guard Machine.userID == 0 else { return [] }
     var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [ClusterPlan.nodeName(0)])
     if plan == nil { planned.network.isOn = true }
     guard planned.membership != nil || planned.network.isOn else { return [] }
     let rules = try ClusterTraffic(planned, directory: directory).rules
-    let updates = try FirewallTable.detect().map { try $0.table.update(to: rules) }
+    let updates = try FirewallTable.detectTables().map { try $0.table.planUpdate(to: rules) }
       .filter { !$0.rules.isEmpty }
     guard !updates.isEmpty else {
       return [.passed("no iptables, ufw or firewalld rules drop packets by default")]
     }
-    let names = HostFirewall.names(of: updates)
+    let names = HostFirewall.firewallNames(of: updates)
     guard planned.network.addsFirewallRules else {
       return [
         .warning(
@@ -111,8 +111,8 @@ struct HostChecks {
     guard outdated.isEmpty else {
       return [
         .failed(
-          "the cluster's rules in \(HostFirewall.names(of: outdated)) are missing or out of date",
-          fix: "run 'keelson up'; for the cause, see \(directory.log(of: "supervise"))")
+          "the cluster's rules in \(HostFirewall.firewallNames(of: outdated)) are missing or out of date",
+          fix: "run 'keelson up'; for the cause, see \(directory.logFile(of: "supervise"))")
       ]
     }
     return [.passed(HostFirewall.summary(of: updates).joined(separator: "\n"))]

@@ -14,17 +14,17 @@ struct ProductionChecks {
   private var plan: ClusterPlan { store.plan }
 
   func run(into report: inout DoctorReport) async {
-    await report.check("availability") { availability() }
-    await report.check("boot") { try boot() }
-    await report.check("backups") { try await backups() }
-    await report.check("encryption") { try encryption() }
-    await report.check("audit") { audit() }
-    await report.check("host access") { try hostAccess() }
-    await report.check("monitoring") { try monitoring() }
+    await report.runCheck("availability") { checkAvailability() }
+    await report.runCheck("boot") { try checkStartAtBoot() }
+    await report.runCheck("backups") { try await checkBackups() }
+    await report.runCheck("encryption") { try checkEncryption() }
+    await report.runCheck("audit") { checkAuditLog() }
+    await report.runCheck("host access") { try checkHostAccess() }
+    await report.runCheck("monitoring") { try checkMonitoring() }
     await WorkloadChecks(store: store).run(into: &report)
   }
 
-  private func availability() -> [CheckResult] {
+  private func checkAvailability() -> [CheckResult] {
     guard let membership = plan.membership else {
       return [
         .failed(
@@ -48,7 +48,7 @@ struct ProductionChecks {
     ]
   }
 
-  private func boot() throws -> [CheckResult] {
+  private func checkStartAtBoot() throws -> [CheckResult] {
     let wantsDirectory = "/etc/systemd/system/multi-user.target.wants"
     let units = Files.exists(wantsDirectory) ? try Files.list(wantsDirectory) : []
     return [
@@ -59,7 +59,7 @@ struct ProductionChecks {
     ]
   }
 
-  private func backups() async throws -> [CheckResult] {
+  private func checkBackups() async throws -> [CheckResult] {
     let settings = try await StoredBackupSettings(from: store).settings
     guard settings.isEnabled else {
       return [
@@ -91,22 +91,22 @@ struct ProductionChecks {
     ]
   }
 
-  private func encryption() throws -> [CheckResult] {
+  private func checkEncryption() throws -> [CheckResult] {
     guard plan.roles.contains(.store) else { return [] }
     return [
       .expect(
         try store.directory.storeKey() != nil, "this host has a key for the store's files",
         else: "the store's files on this host are not encrypted",
         fix:
-          "run '(umask 077; openssl rand -base64 32 > \(store.directory.key("store-encryption"))); "
+          "run '(umask 077; openssl rand -base64 32 > \(store.directory.privateKeyFile("store-encryption"))); "
           + "keelson down; keelson up'")
     ]
   }
 
-  private func audit() -> [CheckResult] {
-    let path = Self.value(of: "audit-log-path", in: plan.apiServerFlags) ?? ""
+  private func checkAuditLog() -> [CheckResult] {
+    let path = Self.flagValue(of: "audit-log-path", in: plan.apiServerFlags) ?? ""
     let flags = ["audit-policy-file=FILE", "audit-log-path=/var/log/keelson/audit.log"]
-    let command = command(setting: flags, with: "--apiserver-flag", saved: plan.apiServerFlags)
+    let command = upCommand(setting: flags, with: "--apiserver-flag", saved: plan.apiServerFlags)
     return [
       .expect(
         !path.isEmpty, "the API servers write an audit log", else: "there is no audit log",
@@ -114,11 +114,11 @@ struct ProductionChecks {
     ]
   }
 
-  private func hostAccess() throws -> [CheckResult] {
-    let isOff = Self.value(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
-    let command = command(
+  private func checkHostAccess() throws -> [CheckResult] {
+    let isOff = Self.flagValue(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
+    let command = upCommand(
       setting: ["host-processes=off"], with: "--agent-flag", saved: plan.nodeSettings.agentFlags)
-    let hasToken = try JoinTokenExpiry(store.directory).isInFuture()
+    let hasToken = try JoinTokenExpiryFile(store.directory).isInFuture()
     return [
       .expect(
         isOff, "pods cannot run directly on this host", else: "pods can run directly on this host",
@@ -130,19 +130,19 @@ struct ProductionChecks {
   }
 
   /// The add-on runs on one host. `WorkloadChecks` finds out whether any host has it.
-  private func monitoring() throws -> [CheckResult] {
-    let host = AddOnHost(addOn: try .named("monitoring"), plan: plan, directory: store.directory)
-    guard let installation = try host.installation() else { return [] }
+  private func checkMonitoring() throws -> [CheckResult] {
+    let host = AddOnHostFiles(addOn: try .named("monitoring"), plan: plan, directory: store.directory)
+    guard let installation = try host.readInstallation() else { return [] }
     return [
       .expect(
-        host.context(installation).settings["authentication"] == "token",
+        host.makeContext(installation).settings["authentication"] == "token",
         "the monitor requires credentials", else: "every pod can read all metrics",
         fix: "run 'keelson addon enable monitoring --set authentication=token'")
     ]
   }
 
   /// `keelson up` replaces all saved flags of a component, so its command repeats the others.
-  private func command(setting flags: [String], with option: String, saved: [String]) -> String {
+  private func upCommand(setting flags: [String], with option: String, saved: [String]) -> String {
     let names = flags.map { $0.prefix { $0 != "=" } }
     let otherFlags = saved.map { String($0.dropFirst(2)) }.filter { flag in
       plan.membership == nil && !names.contains(flag.prefix { $0 != "=" })
@@ -153,7 +153,7 @@ struct ProductionChecks {
       }.joined()
   }
 
-  private static func value(of name: String, in flags: [String]) -> String? {
+  private static func flagValue(of name: String, in flags: [String]) -> String? {
     flags.compactMap { $0.removingPrefix("--\(name)=") }.last
   }
 }

@@ -21,10 +21,10 @@ struct WorkloadChecks {
   func run(into report: inout DoctorReport) async {
     var (view, receivers) = (ClusterView(), 0)
     var isRead = false
-    await report.check("objects") {
+    await report.runCheck("objects") {
       let connection = HostStore(try store.client())
-      let access = ObjectAccess(client: connection.client)
-      try await connection.closing {
+      let access = DirectObjectClient(client: connection.client)
+      try await connection.closingAfter {
         for kind in Self.kinds {
           for object in try await access.list(kind, in: nil).objects { _ = view.put(object) }
         }
@@ -37,29 +37,29 @@ struct WorkloadChecks {
     guard isRead else { return }
     let namespaces = view.objects(.namespace).filter { !$0.isSystemNamespace }
     let inUse = namespaces.filter { view.count(of: .pod, in: $0.meta.name) > 0 }
-    func lacking(_ kind: Kind) -> [String] {
+    func namespacesLacking(_ kind: Kind) -> [String] {
       inUse.map(\.meta.name).filter { view.count(of: kind, in: $0) == 0 }
     }
-    report.add("pod security", podSecurity(inUse, view))
-    report.add(
+    report.addResults("pod security", checkPodSecurity(inUse, view))
+    report.addResults(
       "namespaces",
       [Kind.networkPolicy, .resourceQuota, .limitRange].map {
         .expect(
-          lacking($0).isEmpty, "each namespace with pods has a \($0.name)",
-          else: "no \($0.name) in \(Self.list(lacking($0)))",
+          namespacesLacking($0).isEmpty, "each namespace with pods has a \($0.name)",
+          else: "no \($0.name) in \(Self.abbreviatedList(namespacesLacking($0)))",
           fix: "create only the \($0.name) of the manifest in 'keelson help teams' there")
       })
-    report.add("disruptions", [disruptionBudgets(inUse, view)])
-    report.add(
+    report.addResults("disruptions", [checkDisruptionBudgets(inUse, view)])
+    report.addResults(
       "ingress",
       view.objects(IngressClasses.kind).compactMap { IngressClasses.warning(for: $0.json) }.map {
         .warning(
           $0, fix: "label the nodes, and run 'keelson up --ingress \(IngressClasses.example)'")
       })
-    report.add("monitoring", [monitoring(view, receivers: receivers)])
+    report.addResults("monitoring", [checkMonitoring(view, receivers: receivers)])
   }
 
-  private func podSecurity(_ namespaces: [StoredObject], _ view: ClusterView) -> [CheckResult] {
+  private func checkPodSecurity(_ namespaces: [StoredObject], _ view: ClusterView) -> [CheckResult] {
     let unrestricted = namespaces.filter { $0.enforcedPodSecurityLevel(in: view) == nil }
     let label = "pod-security.kubernetes.io/enforce"
     return [
@@ -78,7 +78,7 @@ struct WorkloadChecks {
       }
   }
 
-  private func disruptionBudgets(_ namespaces: [StoredObject], _ view: ClusterView) -> CheckResult {
+  private func checkDisruptionBudgets(_ namespaces: [StoredObject], _ view: ClusterView) -> CheckResult {
     let unprotected = namespaces.map(\.meta.name).flatMap { namespace -> [String] in
       let selectors = view.objects(.podDisruptionBudget, in: namespace).compactMap {
         try? LabelSelector(json: $0.json["spec"]?["selector"])
@@ -93,12 +93,12 @@ struct WorkloadChecks {
     return unprotected.isEmpty
       ? .passed("each replicated workload has a PodDisruptionBudget")
       : .warning(
-        "no PodDisruptionBudget for \(Self.list(unprotected))",
+        "no PodDisruptionBudget for \(Self.abbreviatedList(unprotected))",
         fix: "run 'kubectl -n NAMESPACE create pdb NAME --selector LABELS --max-unavailable 1'")
   }
 
   /// A cluster may have its own Prometheus instead of the add-on.
-  private func monitoring(_ view: ClusterView, receivers: Int) -> CheckResult {
+  private func checkMonitoring(_ view: ClusterView, receivers: Int) -> CheckResult {
     guard view.objects(.namespace).contains(where: { $0.meta.labels[AddOn.label] == "monitoring" })
     else {
       return .warning(
@@ -110,7 +110,7 @@ struct WorkloadChecks {
       fix: "create an AlertmanagerConfig; see 'keelson help alerts'")
   }
 
-  private static func list(_ names: [String]) -> String {
+  private static func abbreviatedList(_ names: [String]) -> String {
     names.prefix(10).joined(separator: ", ")
       + (names.count > 10 ? " and \(names.count - 10) more" : "")
   }

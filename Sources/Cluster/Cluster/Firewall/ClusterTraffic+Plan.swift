@@ -9,8 +9,8 @@ import NodeNetworkCore
 extension ClusterTraffic {
   init(_ plan: ClusterPlan, directory: ClusterDirectory) throws {
     self.init()
-    let addOnPorts = try AddOnHost.enabled(plan, in: directory).compactMap {
-      try $0.host.installation()?.port
+    let addOnPorts = try AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap {
+      try $0.host.readInstallation()?.port
     }.filter { $0 != 0 }
     podPorts = plan.apiServers.map(\.port) + addOnPorts
     if !plan.nodes.isEmpty { podPorts.append(HostMembership.agentPort) }
@@ -18,7 +18,7 @@ extension ClusterTraffic {
     self.hosts = hosts.map { IPRange(only: .v4($0.address)) }
     if plan.membership != nil {
       addPeers(hosts, of: plan, addOnPorts: addOnPorts)
-      if try plan.roles.contains(.controlPlane) && JoinTokenExpiry(directory).isInFuture() {
+      if try plan.roles.contains(.controlPlane) && JoinTokenExpiryFile(directory).isInFuture() {
         joinPort = HostMembership.hostAgentPort
       }
     }
@@ -28,7 +28,7 @@ extension ClusterTraffic {
     if network.bridge != nil {
       interfaces.append(BridgeLayout.name)
       peers = [
-        Peers(
+        AllowedPeers(
           "the nodes on \(BridgeLayout.name)", ranges: [network.nodeRanges[0]],
           interface: BridgeLayout.name,
           tcp: plan.members.map { $0.portForNodes(at: network.hostAddress) },
@@ -37,7 +37,7 @@ extension ClusterTraffic {
     }
     if !plan.nodes.isEmpty {
       let routers = plan.network.bgp.peers.map { IPRange(only: $0.address) }
-      peers.append(Peers("the BGP peers", ranges: routers, tcp: [BGPSettings.port]))
+      peers.append(AllowedPeers("the BGP peers", ranges: routers, tcp: [BGPSettings.port]))
     }
     for (pods, services) in zip(plan.clusterRanges, plan.serviceRanges) {
       networks.append(Network(pods: pods, services: services, of: plan, hosts: hosts))
@@ -48,7 +48,7 @@ extension ClusterTraffic {
   /// All hosts get the same lists, because the rules also accept outgoing connections.
   private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
     guard let localHost = plan.membership?.host else { return }
-    func ranges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }
+    func addressRanges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }
     let member = ClusterPlan.Member(of: localHost, hasNodePort: !plan.hasSingleCA)
     let tcp = [
       member.portForNodes(at: localHost.address), HostMembership.apiPort,
@@ -56,14 +56,14 @@ extension ClusterTraffic {
       HostMembership.agentPort,
     ]
     peers = [
-      Peers(
-        "the cluster's hosts", ranges: ranges(hosts), tcp: tcp + addOnPorts,
+      AllowedPeers(
+        "the cluster's hosts", ranges: addressRanges(hosts), tcp: tcp + addOnPorts,
         udp: plan.network.overlay.udpPorts, acceptsIPIP: plan.network.overlay == .ipip)
     ]
     guard localHost.roles.isServer else { return }
     peers.append(
-      Peers(
-        "store and control plane hosts", ranges: ranges(hosts.filter(\.roles.isServer)),
+      AllowedPeers(
+        "store and control plane hosts", ranges: addressRanges(hosts.filter(\.roles.isServer)),
         tcp: [member.clientPort, member.peerPort],
         udp: plan.membership?.apiAddress == nil ? [] : [HostMembership.hostAgentPort]))
   }

@@ -18,7 +18,7 @@ final class FirewallMonitor {
   private var verified: [FirewallTable: State] = [:]
   private var lastErrors: [FirewallTable?: String] = [:]
   /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
-  private var persistentErrors: [FirewallTable?: Problem] = [:] {
+  private var persistentErrors: [FirewallTable?: OperationalProblem] = [:] {
     didSet {
       ProcessProblems.set(
         persistentErrors.values.sorted { $0.message < $1.message }, of: "firewall")
@@ -34,7 +34,7 @@ final class FirewallMonitor {
   static let pollInterval = Duration.seconds(1)
   private static let fullCheckInterval = Duration.seconds(10)
   /// The names of the files in `run` and `pki` whose changes require a `check`.
-  static let inputFiles = ["processes.json", "host-history.json", JoinTokenExpiry.fileName]
+  static let inputFiles = ["processes.json", "host-history.json", JoinTokenExpiryFile.fileName]
 
   init(directory: ClusterDirectory, logger: Logger) {
     self.directory = directory
@@ -46,17 +46,17 @@ final class FirewallMonitor {
     if Machine.now() >= nextFullCheck {
       nextFullCheck = Machine.now() + Self.fullCheckInterval
       verified = verified.filter { $0.value.version != nil && lastErrors[$0.key] == nil }
-      check()
+      checkAllTables()
     } else if NFTablesReader.generation() != generation {
-      check()
+      checkAllTables()
     }
   }
 
-  func check() {
+  func checkAllTables() {
     guard Machine.userID == 0 else { return }
     generation = NFTablesReader.generation()
     loggingErrors(of: nil) {
-      let tables = try FirewallTable.detect()
+      let tables = try FirewallTable.detectTables()
       persistentErrors = persistentErrors.filter { error in
         error.key == nil || tables.contains { $0.table == error.key }
       }
@@ -89,7 +89,7 @@ final class FirewallMonitor {
     } catch {
       guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else {
         let commandError = error as? CommandError
-        persistentErrors[table] = Problem(
+        persistentErrors[table] = OperationalProblem(
           .other, "cannot update the host firewall: \(commandError?.message ?? "\(error)")",
           fix: [commandError?.advice ?? "", "see 'keelson help firewalls'"].filter { !$0.isEmpty }[
             0])

@@ -17,7 +17,7 @@ enum FirewallTable: Hashable {
 
   /// Finds the tables without starting a process. Each comes with a version that changes when its
   /// rules change, or with nil for iptables-legacy, whose changes cannot be detected.
-  static func detect() throws(Errno) -> [(table: FirewallTable, version: [Bytes]?)] {
+  static func detectTables() throws(Errno) -> [(table: FirewallTable, version: [Bytes]?)] {
     var found: [(table: FirewallTable, version: [Bytes]?)] = []
     let keelsonChains = FirewallChain.allCases.map(\.rawValue)
     for family in IPFamily.allCases {
@@ -25,63 +25,63 @@ enum FirewallTable: Hashable {
       if Files.exists(path), try Files.read(path).text.split(byte: "\n").contains("filter") {
         found.append((.iptables(family, isLegacy: true), nil))
       }
-      let version = try NFTablesReader.version(
+      let version = try NFTablesReader.chainFingerprint(
         of: FirewallChain.hooks + keelsonChains, in: "filter", family: family)
       if !version.isEmpty { found.append((.iptables(family, isLegacy: false), version)) }
     }
     let chains = FirewallChain.hooks.map(FirewalldListing.baseChain) + keelsonChains
-    let version = try NFTablesReader.version(
+    let version = try NFTablesReader.chainFingerprint(
       of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldListing.table, family: nil)
     guard !version.isEmpty else { return found }
-    let isOwned = try NFTablesReader.hasOwner(table: FirewalldListing.table)
+    let isOwned = try NFTablesReader.hasOwnerFlag(table: FirewalldListing.table)
     return found + [(isOwned ? .firewalldPolicies : .firewalld, version)]
   }
 
   /// Reads the table and plans its change.
-  func update(to rules: [FirewallRule]) throws -> FirewallUpdate {
+  func planUpdate(to rules: [FirewallRule]) throws -> FirewallUpdate {
     switch self {
     case .iptables(let family, _):
-      return IPTablesListing(try run("save", ["-t", "filter"]), family: family).update(to: rules)
+      return IPTablesListing(try runFirewallTool("save", ["-t", "filter"]), family: family).planUpdate(to: rules)
     case .firewalld:
       let arguments = ["--handle", "--terse", "list", "table", "inet", FirewalldListing.table]
-      return FirewalldListing(try run("", arguments)).update(to: rules)
-    case .firewalldPolicies: return try FirewalldClient().update(to: rules)
+      return FirewalldListing(try runFirewallTool("", arguments)).planUpdate(to: rules)
+    case .firewalldPolicies: return try FirewalldClient().planUpdate(to: rules)
     }
   }
 
   func apply(_ script: String) throws {
     if self == .firewalldPolicies { return try FirewalldClient().apply(script) }
     let arguments = self == .firewalld ? ["-f", "-"] : ["--noflush", "--wait", "10"]
-    _ = try run("restore", arguments, input: script)
+    _ = try runFirewallTool("restore", arguments, input: script)
   }
 
-  private func run(_ verb: String, _ arguments: [String], input: String = "") throws -> String {
+  private func runFirewallTool(_ verb: String, _ arguments: [String], input: String = "") throws -> String {
     guard case .iptables(let family, let isLegacy) = self else {
-      return try Self.run(["nft"], of: "nftables", arguments, input: input)
+      return try Self.runFirstInstalled(["nft"], of: "nftables", arguments, input: input)
     }
     let base = family == .v4 ? "iptables" : "ip6tables"
     // A distribution that has only one variant may omit the variant's name.
     let names = ["\(base)-\(isLegacy ? "legacy" : "nft")-\(verb)", "\(base)-\(verb)"]
-    return try Self.run(names, of: "iptables", arguments, input: input)
+    return try Self.runFirstInstalled(names, of: "iptables", arguments, input: input)
   }
 
   /// Runs the first of the programs that is installed, and returns its output.
-  static func run(_ names: [String], of package: String, _ arguments: [String], input: String = "")
+  static func runFirstInstalled(_ names: [String], of package: String, _ arguments: [String], input: String = "")
     throws -> String
   {
-    guard let path = names.compactMap({ Process.find($0, path: SubprocessRun.searchPath) }).first
+    guard let path = names.compactMap({ Process.findExecutable($0, path: SubprocessResult.searchPath) }).first
     else {
       throw CommandError(
         "the program \(names[0]) was not found",
         advice: "install the package \(package)")
     }
-    let run = try SubprocessRun(
+    let run = try SubprocessResult(
       ProcessSpecification(path, arguments), input: Bytes(input), timeout: Self.timeout)
     guard run.hasSucceeded else { throw CommandError("\(path) failed: \(run.errorSummary)") }
     // A truncated listing would hide Keelson's jumps, which would then be added repeatedly.
-    guard run.output.count < SubprocessRun.outputBytesMax else {
+    guard run.output.count < SubprocessResult.outputBytesMax else {
       throw CommandError(
-        "the output of \(path) exceeds \(formatMebibytes(UInt64(SubprocessRun.outputBytesMax)))",
+        "the output of \(path) exceeds \(formatMebibytes(UInt64(SubprocessResult.outputBytesMax)))",
         advice: "remove unused firewall rules, or use --firewall-rules off")
     }
     return run.output.text

@@ -7,14 +7,14 @@ import Linux
 struct FirewalldClient {
   private static let directory = "/etc/firewalld"
 
-  func update(to rules: [FirewallRule]) throws -> FirewallUpdate {
+  func planUpdate(to rules: [FirewallRule]) throws -> FirewallUpdate {
     var existing: [FirewalldPolicy: [String]] = [:]
     for policy in try loadedPolicies() {
-      existing[policy] = try run("--policy=\(policy.rawValue)", "--list-rich-rules")
+      existing[policy] = try runFirewallCmd("--policy=\(policy.rawValue)", "--list-rich-rules")
         .split(byte: "\n").filter { $0.hasPrefix("rule ") }.map(String.init)
     }
-    let zones = try run("--get-active-zones")
-    return FirewalldPolicy.update(from: existing, activeZones: zones, to: rules)
+    let zones = try runFirewallCmd("--get-active-zones")
+    return FirewalldPolicy.planUpdate(from: existing, activeZones: zones, to: rules)
   }
 
   func apply(_ script: String) throws {
@@ -23,12 +23,12 @@ struct FirewalldClient {
     // One call accepts several arguments of the same option.
     let calls = Dictionary(grouping: lines) { $0.before + " " + $0.after.prefix { $0 != "=" } }
     for (_, lines) in calls.sorted(by: { $0.key < $1.key }) {
-      _ = try run([String(lines[0].before)] + lines.map { String($0.after) })
+      _ = try runFirewallCmd([String(lines[0].before)] + lines.map { String($0.after) })
     }
   }
 
   private func loadedPolicies() throws -> [FirewalldPolicy] {
-    let names = try run("--get-policies").split(whereSeparator: \.isWhitespace)
+    let names = try runFirewallCmd("--get-policies").split(whereSeparator: \.isWhitespace)
     return FirewalldPolicy.allCases.filter { names.contains($0.rawValue[...]) }
   }
 
@@ -43,19 +43,19 @@ struct FirewalldClient {
       if !Files.exists(path) { try Files.replace(path, with: Bytes(text), mode: 0o644) }
     }
     let unsaved = FirewalldPolicy.unsavedSettings(
-      runtime: try run("--list-all-zones"), permanent: try run("--permanent", "--list-all-zones"))
+      runtime: try runFirewallCmd("--list-all-zones"), permanent: try runFirewallCmd("--permanent", "--list-all-zones"))
     guard unsaved.isEmpty else {
       throw CommandError(
         "firewalld must be reloaded once, which would discard its unsaved settings ("
           + "\(unsaved.prefix(3).joined(separator: "; ")))",
         advice: "add them with 'firewall-cmd --permanent', then run 'firewall-cmd --reload'")
     }
-    _ = try run("--reload")
+    _ = try runFirewallCmd("--reload")
   }
 
-  private func run(_ arguments: String...) throws -> String { try run(arguments) }
+  private func runFirewallCmd(_ arguments: String...) throws -> String { try runFirewallCmd(arguments) }
 
-  private func run(_ arguments: [String]) throws -> String {
-    try FirewallTable.run(["firewall-cmd"], of: "firewalld", arguments)
+  private func runFirewallCmd(_ arguments: [String]) throws -> String {
+    try FirewallTable.runFirstInstalled(["firewall-cmd"], of: "firewalld", arguments)
   }
 }

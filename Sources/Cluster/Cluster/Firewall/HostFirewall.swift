@@ -25,7 +25,7 @@ struct HostFirewall {
   /// Updates the rules in one table. The plan is read again under the lock, so that a concurrent
   /// update cannot restore older rules.
   func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
-    try change(table) {
+    try updateTable(table) {
       try HostFirewall(plan: try .existing(in: directory), directory: directory).desiredRules()
     }
   }
@@ -34,9 +34,9 @@ struct HostFirewall {
   /// warning, because the administrator may have allowed the traffic already.
   func synchronize(steps: StepPrinter?) {
     do {
-      guard isManaged else { return try remove(steps: steps) }
+      guard isManaged else { return try removeRules(steps: steps) }
       var updates: [FirewallUpdate] = []
-      for (table, _) in try FirewallTable.detect() {
+      for (table, _) in try FirewallTable.detectTables() {
         do {
           updates.append(try synchronize(table))
         } catch {
@@ -44,20 +44,20 @@ struct HostFirewall {
         }
       }
       for (index, line) in Self.summary(of: updates).enumerated() {
-        steps?.done(index == 0 ? "firewall" : "", line)
+        steps?.printStep(index == 0 ? "firewall" : "", line)
       }
     } catch {
       printError("Warning: cannot update the host firewall: \(error)")
     }
   }
 
-  func remove(steps: StepPrinter?) throws {
+  func removeRules(steps: StepPrinter?) throws {
     guard Files.exists(marker) else { return }
-    let updates = try FirewallTable.detect().map { try change($0.table) { [] } }
+    let updates = try FirewallTable.detectTables().map { try updateTable($0.table) { [] } }
     try Files.removeTree(marker)
     let changed = updates.filter { $0.script != nil }
     if !changed.isEmpty {
-      steps?.done("firewall", "removed the cluster's rules from \(Self.names(of: changed))")
+      steps?.printStep("firewall", "removed the cluster's rules from \(Self.firewallNames(of: changed))")
     }
   }
 
@@ -67,11 +67,11 @@ struct HostFirewall {
     guard !used.isEmpty else { return [] }
     let rules = used.flatMap(\.rules)
     let chains = distinct(rules.map(\.chain.rawValue)).joined(separator: ", ")
-    return ["added to \(names(of: used)): \(chains) (to disable: --firewall-rules off)"]
+    return ["added to \(firewallNames(of: used)): \(chains) (to disable: --firewall-rules off)"]
       + distinct(rules.compactMap(\.purpose)).map { "allowed: " + $0 }
   }
 
-  static func names(of updates: [FirewallUpdate]) -> String {
+  static func firewallNames(of updates: [FirewallUpdate]) -> String {
     distinct(updates.map(\.firewall)).joined(separator: " and ")
   }
 
@@ -80,13 +80,13 @@ struct HostFirewall {
     return strings.filter { seen.insert($0).inserted }
   }
 
-  private func change(_ table: FirewallTable, to rules: () throws -> [FirewallRule]) throws
+  private func updateTable(_ table: FirewallTable, to rules: () throws -> [FirewallRule]) throws
     -> FirewallUpdate
   {
     let lock = try Files.open(directory.run + "/firewall.lock", [.write, .create], mode: 0o600)
     try lock.lock()
     defer { extendLifetime(lock) }
-    let update = try table.update(to: try rules())
+    let update = try table.planUpdate(to: try rules())
     if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }
     if let script = update.script { try table.apply(script) }
     return update

@@ -5,7 +5,7 @@ import Linux
 
 /// The file that records when the last join token expires. Until then, a control plane host's
 /// firewall accepts connections to the bootstrap server from any address.
-struct JoinTokenExpiry {
+struct JoinTokenExpiryFile {
   static let fileName = "join-token-expiry"
   private let directory: ClusterDirectory
 
@@ -24,7 +24,7 @@ struct JoinTokenExpiry {
 
   /// Updates the file from the tokens in the store.
   func update(from store: HostStore) async throws {
-    let latest = try await store.grants().values.map(\.expiry.milliseconds).max() ?? 0
+    let latest = try await store.joinGrants().values.map(\.expiry.milliseconds).max() ?? 0
     try directory.withFilesLocked { try Files.update(path, to: Bytes("\(latest)")) }
   }
 }

@@ -25,7 +25,7 @@ enum NFTablesReader {
 
   /// Returns the names, policies and rule handles of those chains that exist. A nil family means
   /// `inet`.
-  static func version(of chains: [String], in table: String, family: IPFamily?) throws(Errno)
+  static func chainFingerprint(of chains: [String], in table: String, family: IPFamily?) throws(Errno)
     -> [Bytes]
   {
     guard generation() != nil else { return [] }
@@ -51,7 +51,7 @@ enum NFTablesReader {
   }
 
   /// Whether an `inet` table has the flag `owner`, with which only one process can change it.
-  static func hasOwner(table: String) throws(Errno) -> Bool {
+  static func hasOwnerFlag(table: String) throws(Errno) -> Bool {
     var kernel = try NetlinkSocket(.netfilter)
     let request = NetlinkMessage(
       type: getTable, header: Bytes([1, 0, 0, 0]), [NetlinkAttribute(1, text: table)])
@@ -85,7 +85,7 @@ enum NFTablesReader {
     var kernel = try NetlinkSocket(.netfilter)
     var keys: [[UInt8]] = []
     for set in NFTablesPlan.externalFrontendSets {
-      let request = NFTQuery.elements(
+      let request = NFTQuery.elementsRequest(
         of: set, in: NFTablesPlan.tableName(for: .ipvs), family: family)
       do throws(Errno) {
         keys += try kernel.dump(request, ignoringChanges: true, elementKeys).joined()
@@ -104,8 +104,8 @@ enum NFTablesReader {
   }
 
   private static func elementKeys(in message: NetlinkMessage) throws -> [[UInt8]]? {
-    try field(3, of: message)?.nested().compactMap {
-      try $0.nested()[type: 1]?.nested()[type: 1]?.value.array
+    try field(3, of: message)?.nestedAttributes().compactMap {
+      try $0.nestedAttributes()[type: 1]?.nestedAttributes()[type: 1]?.value.array
     }
   }
 

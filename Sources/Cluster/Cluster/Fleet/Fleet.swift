@@ -7,7 +7,7 @@ import Linux
 
 /// Reconciles the hosts of an inventory one at a time: it observes a host, applies one change, and
 /// observes it again.
-struct Fleet {
+struct FleetReconciler {
   private let inventory: FleetInventory
   let hosts: [RemoteHost]
   private let program: Bytes
@@ -23,7 +23,7 @@ struct Fleet {
   /// inventory's directory.
   init(inventory path: String) throws {
     func read(_ file: String) throws -> Bytes {
-      do { return try Files.read(file) } catch { throw BadFlag("cannot read \(file): \(error)") }
+      do { return try Files.read(file) } catch { throw InvalidFlagError("cannot read \(file): \(error)") }
     }
     let base = Files.directory(of: try absolutePath(path))
     func resolvePath(_ file: String) -> String {
@@ -34,12 +34,12 @@ struct Fleet {
       inventory = try FleetInventory(try read(path))
       _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
     } catch let fieldError as JSONFieldError {
-      throw BadFlag("\(path): \(fieldError.description)")
+      throw InvalidFlagError("\(path): \(fieldError.description)")
     } catch let error as FlagError {
-      throw BadFlag("\(path): cluster: \(error)")
+      throw InvalidFlagError("\(path): cluster: \(error)")
     }
     let settings = inventory.ssh
-    let ssh = try RemoteHost.ssh(options: [
+    let ssh = try RemoteHost.sshCommandLine(options: [
       ("-F", settings.config.map(resolvePath)), ("-i", settings.key.map(resolvePath)),
       ("-l", settings.user),
       ("-p", settings.port.map(String.init)),
@@ -47,15 +47,15 @@ struct Fleet {
     hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: ssh) }
     program = try read(try inventory.program.map(resolvePath) ?? Machine.executablePath())
     files = try inventory.files.mapValues { try read(resolvePath($0)) }
-    func digest(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
+    func sha256Hex(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
     plan = FleetPlan(
-      program: digest(program), files: files.mapValues(digest), unit: digest(RemoteHost.unit))
+      program: sha256Hex(program), files: files.mapValues(sha256Hex), unit: sha256Hex(RemoteHost.unit))
   }
 
   mutating func run(isDryRun: Bool) throws {
     var observations: [String: FleetPlan.HostState] = [:]
     for host in hosts {
-      attempt(on: host) { observations[host.name] = try $0.inspect(host) }
+      recordingFailure(on: host) { observations[host.name] = try $0.inspect(host) }
     }
     let clusters = hosts.compactMap { observations[$0.name]?.report?.cluster }
     // Use the majority's cluster, in case one host was initialized separately by mistake.
@@ -70,11 +70,11 @@ struct Fleet {
     }
     // Hosts that are already in the cluster come first, because the others need them to join.
     let joined = hosts.filter { observations[$0.name]?.hasCluster == true }
-    if !isDryRun { startStopped(joined, observations) }
+    if !isDryRun { startStoppedMembers(joined, observations) }
     for host in joined + hosts.filter({ observations[$0.name]?.hasCluster == false }) {
       guard let observation = observations[host.name] else { continue }
       let failedBefore = failed.count
-      attempt(on: host) { fleet in
+      recordingFailure(on: host) { fleet in
         if isDryRun { try fleet.printChanges(host, observation) } else { try fleet.reconcile(host) }
       }
       if !isDryRun, host.entry.host.roles.isServer, failed.count > failedBefore {
@@ -86,7 +86,7 @@ struct Fleet {
   }
 
   /// Starts stopped members together, because none becomes ready without a quorum.
-  private mutating func startStopped(
+  private mutating func startStoppedMembers(
     _ joined: [RemoteHost], _ observations: [String: FleetPlan.HostState]
   ) {
     let stopped = joined.filter { host in
@@ -97,8 +97,8 @@ struct Fleet {
     }
     for host in stopped.dropFirst() {
       do {
-        try host.run("keelson up --no-wait")
-        steps.done(host.name, "store member is also not running: run keelson up")
+        try host.runShellCommand("keelson up --no-wait")
+        steps.printStep(host.name, "store member is also not running: run keelson up")
         changeCount += 1
       } catch {
         // `reconcile` retries this host later and reports the error.
@@ -107,7 +107,7 @@ struct Fleet {
     }
   }
 
-  private mutating func attempt(on host: RemoteHost, _ body: (inout Fleet) throws -> Void) {
+  private mutating func recordingFailure(on host: RemoteHost, _ body: (inout FleetReconciler) throws -> Void) {
     do {
       try body(&self)
     } catch {
@@ -125,7 +125,7 @@ struct Fleet {
     for change in plan.changes(for: host.entry.host, observed: observation) {
       if case .conflict(let reason) = change { throw CommandError(reason) }
       if change == .initialize { plan.cluster = "" }
-      steps.done(host.name, change.description)
+      steps.printStep(host.name, change.description)
       changeCount += 1
     }
   }
@@ -148,7 +148,7 @@ struct Fleet {
       if observation.service == nil, [.initialize, .join].contains(change) {
         printError("Warning: \(host.name) does not use systemd, so Keelson does not start at boot")
       }
-      steps.done(host.name, change.description)
+      steps.printStep(host.name, change.description)
       changeCount += 1
     }
     if bootstrapHost == nil, host.entry.host.roles.contains(.controlPlane) { bootstrapHost = host }
@@ -162,7 +162,7 @@ struct Fleet {
     case .copy(let file, _):
       try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.directory)/\(file)", mode: "600")
     case .initialize:
-      try host.run(
+      try host.runShellCommand(
         "keelson init \(host.identityFlags) "
           + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
       )
@@ -172,12 +172,12 @@ struct Fleet {
           "cannot join this host to the cluster: no healthy control plane host is available")
       }
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
-      let line = try bootstrapHost.run(
+      let line = try bootstrapHost.runShellCommand(
         "KEELSON_REPLACE=\(target.name) keelson token create --ttl 2m --roles \(target.roles)")
       try host.join(bootstrapHost.entry.host.address, tokenIn: line)
-    case .start: try host.run("keelson up")
+    case .start: try host.runShellCommand("keelson up")
     case .enableService: try host.enableService()
-    case .upgrade: try host.run("keelson upgrade apply")
+    case .upgrade: try host.runShellCommand("keelson upgrade apply")
     case .conflict(let reason): throw CommandError(reason)
     }
   }

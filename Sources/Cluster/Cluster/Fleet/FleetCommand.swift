@@ -7,8 +7,8 @@ extension Command {
       program: "keelson fleet",
       summary: "Set up, repair, upgrade and reboot hosts over SSH from an inventory file.",
       rows: [
-        fleetVerb("plan", "Show how the hosts differ from the inventory file."),
-        fleetVerb("apply", "Change the hosts to match the inventory file."),
+        makeFleetCommand("plan", "Show how the hosts differ from the inventory file."),
+        makeFleetCommand("apply", "Change the hosts to match the inventory file."),
         fleetReboot,
       ]),
     name: "fleet")
@@ -28,10 +28,10 @@ extension Command {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         guard let file = values.operands.first else {
-          throw BadFlag("expected an inventory file; see 'keelson help fleet' for an example")
+          throw InvalidFlagError("expected an inventory file; see 'keelson help fleet' for an example")
         }
         try await FleetReboot(
-          hosts: try Fleet(inventory: file).hosts, allowsDowntime: values.boolean("allow-downtime"),
+          hosts: try FleetReconciler(inventory: file).hosts, allowsDowntime: values.boolean("allow-downtime"),
           timeout: values.duration("timeout"), loop: loop
         ).run(Array(values.operands.dropFirst()))
         return 0
@@ -39,16 +39,16 @@ extension Command {
     }
   }
 
-  private static func fleetVerb(_ name: String, _ summary: String) -> Command {
+  private static func makeFleetCommand(_ name: String, _ summary: String) -> Command {
     Command(name, summary: summary, operands: .files) {
       FlagSet(command: "keelson fleet \(name)", operands: "FILE")
     } run: { flags, arguments in
       runCommand(flags, arguments) { values in
         runOnEventLoop { _ in
           guard values.operands.count == 1 else {
-            throw BadFlag("expected one inventory file; see 'keelson help fleet' for an example")
+            throw InvalidFlagError("expected one inventory file; see 'keelson help fleet' for an example")
           }
-          var fleet = try Fleet(inventory: values.operands[0])
+          var fleet = try FleetReconciler(inventory: values.operands[0])
           try fleet.run(isDryRun: name == "plan")
           let count = "\(fleet.changeCount) change\(fleet.changeCount == 1 ? "" : "s")"
           let failed =

@@ -23,28 +23,28 @@ struct FleetReboot {
 
   func run(_ names: [String]) async throws {
     if let unknown = names.first(where: { name in !hosts.contains { $0.name == name } }) {
-      throw BadFlag("the inventory file has no host \"\(unknown)\"")
+      throw InvalidFlagError("the inventory file has no host \"\(unknown)\"")
     }
     guard let controlPlaneHost = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) })
     else {
-      throw BadFlag("the inventory file has no control plane host")
+      throw InvalidFlagError("the inventory file has no control plane host")
     }
     let selected = hosts.filter { names.isEmpty || names.contains($0.name) }
-    let before = try check(on: controlPlaneHost)
+    let before = try readRebootCheck(on: controlPlaneHost)
     for host in selected { try requireRebootable(host, before) }
     for host in selected {
-      if let reason = try check(on: controlPlaneHost).degradation {
-        throw Self.degraded(reason, host)
+      if let reason = try readRebootCheck(on: controlPlaneHost).degradation {
+        throw Self.degradedClusterError(reason, host)
       }
       try await reboot(
         host, controlPlaneHost: controlPlaneHost,
-        drains: before.downtime(without: host.entry.host) == nil)
+        drains: before.lostService(without: host.entry.host) == nil)
     }
   }
 
   private func requireRebootable(_ host: RemoteHost, _ check: RebootCheck) throws {
-    if let reason = check.degradation { throw Self.degraded(reason, host) }
-    if !allowsDowntime, let loss = check.downtime(without: host.entry.host) {
+    if let reason = check.degradation { throw Self.degradedClusterError(reason, host) }
+    if !allowsDowntime, let loss = check.lostService(without: host.entry.host) {
       throw CommandError(
         "refusing to reboot \(host.name): \(loss) while it is down",
         advice: "to reboot it anyway, add --allow-downtime")
@@ -56,7 +56,7 @@ struct FleetReboot {
     }
   }
 
-  private static func degraded(_ reason: String, _ host: RemoteHost) -> CommandError {
+  private static func degradedClusterError(_ reason: String, _ host: RemoteHost) -> CommandError {
     CommandError(
       "refusing to reboot \(host.name): \(reason)",
       advice: "fix the problems that 'keelson status' shows, then run the command again")
@@ -65,35 +65,35 @@ struct FleetReboot {
   private func reboot(_ host: RemoteHost, controlPlaneHost: RemoteHost, drains: Bool) async throws {
     let isNode = host.entry.host.roles.contains(.node)
     if isNode, drains {
-      try controlPlaneHost.run(
+      try controlPlaneHost.runShellCommand(
         "keelson hosts __drain \(host.name) --timeout \(timeout.goText)",
         timeout: timeout + .seconds(60))
-      steps.done(host.name, "drained")
+      steps.printStep(host.name, "drained")
     }
     let boot = try bootID(of: host)
     // The connection may end before the command returns.
     var lastError = ""
-    do { try host.run("systemctl reboot") } catch { lastError = Self.message(error) }
+    do { try host.runShellCommand("systemctl reboot") } catch { lastError = Self.message(error) }
     try await loop.pollUntil(within: timeout, every: .seconds(2)) {
       timeoutError(
         at: host, "it has not booted again" + (lastError.isEmpty ? "" : ": " + lastError))
     } _: {
       (try? bootID(of: host)).flatMap { $0 == boot ? nil : true }
     }
-    steps.done(host.name, "rebooted")
+    steps.printStep(host.name, "rebooted")
     try await loop.pollUntil(within: timeout, every: .seconds(2)) {
       timeoutError(at: host, lastError)
     } _: { () -> Bool? in
       do {
-        guard let reason = try check(on: controlPlaneHost).degradation else { return true }
+        guard let reason = try readRebootCheck(on: controlPlaneHost).degradation else { return true }
         lastError = reason
       } catch {
         lastError = Self.message(error)
       }
       return nil
     }
-    if isNode { try controlPlaneHost.run("keelson hosts __uncordon \(host.name)") }
-    steps.done(host.name, "the cluster is healthy")
+    if isNode { try controlPlaneHost.runShellCommand("keelson hosts __uncordon \(host.name)") }
+    steps.printStep(host.name, "the cluster is healthy")
   }
 
   private func timeoutError(at host: RemoteHost, _ reason: String) -> CommandError {
@@ -104,13 +104,13 @@ struct FleetReboot {
   }
 
   private func bootID(of host: RemoteHost) throws -> String? {
-    try host.run(Self.readBootID).split(whereSeparator: \.isNewline)
+    try host.runShellCommand(Self.readBootID).split(whereSeparator: \.isNewline)
       .last { $0.hasPrefix("keelson-boot ") }.map(String.init)
   }
 
   /// Reads the cluster status. A marker line separates it from any login banner.
-  private func check(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
-    let output = try controlPlaneHost.run("echo keelson-status; keelson status -o json || true")
+  private func readRebootCheck(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
+    let output = try controlPlaneHost.runShellCommand("echo keelson-status; keelson status -o json || true")
     let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()
     return RebootCheck(
       status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)

@@ -12,7 +12,7 @@ extension Command {
   private static let machineCreate = Command(
     "create", summary: "Install Keelson on a host, and join it to this host's cluster."
   ) {
-    var flags = FlagSet.ofCluster("keelson machine create", operands: "NAME")
+    var flags = FlagSet.forClusterCommand("keelson machine create", operands: "NAME")
     flags.declare("generic-ip-address", .text, help: "IPv4 address of the host (required)")
     flags.declare(
       "generic-ssh-user", .text, help: "SSH user: root, or a user with passwordless sudo")
@@ -31,7 +31,7 @@ extension Command {
     runCommand(flags, arguments) { values in
       guard !values.boolean("no-join") else {
         return runOnEventLoop { _ in
-          try RemoteHost(values).install()
+          try RemoteHost(values).installKeelson()
           printOutput("Next, run 'keelson swarm init' or 'keelson swarm join' on that host.")
           return 0
         }
@@ -39,9 +39,9 @@ extension Command {
       return runOnCluster(flags, arguments) { values, plan, directory, loop in
         let (host, membership) = (try RemoteHost(values), try plan.requireMembership())
         try plan.requireControlPlane()
-        try host.install()
+        try host.installKeelson()
         let line = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-          .joinCommand(
+          .createJoinCommand(
             roles: host.entry.host.roles, ttl: .seconds(120))
         printOutput(try host.join(membership.host.address, tokenIn: line), terminator: "")
         return 0
@@ -53,25 +53,25 @@ extension Command {
 extension RemoteHost {
   fileprivate init(_ values: FlagValues) throws {
     guard values.text("driver") == "generic" else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--driver: only generic is supported; create the host with your provider's tools")
     }
     guard values.operands.count == 1, let address = IPv4Address(values.text("generic-ip-address"))
     else {
-      throw BadFlag("expected NAME and an IPv4 address in --generic-ip-address")
+      throw InvalidFlagError("expected NAME and an IPv4 address in --generic-ip-address")
     }
     let host = Host(name: values.operands[0], address: address, roles: try values.roles())
-    if let validationError = host.validationError { throw BadFlag(validationError) }
+    if let validationError = host.validationError { throw InvalidFlagError(validationError) }
     let options = [
       ("-F", "ssh-config"), ("-i", "generic-ssh-key"), ("-l", "generic-ssh-user"),
       ("-p", "generic-ssh-port"),
     ]
     self.init(
-      entry: FleetInventory.Entry(host: host, destination: "\(address)"),
-      ssh: try Self.ssh(options: options.map { ($0, values.givenText($1)) }))
+      entry: FleetInventory.HostEntry(host: host, destination: "\(address)"),
+      ssh: try Self.sshCommandLine(options: options.map { ($0, values.givenText($1)) }))
   }
 
-  fileprivate func install() throws {
+  fileprivate func installKeelson() throws {
     let steps = StepPrinter()
     guard try !inspect(files: []).hasCluster else {
       throw CommandError(
@@ -79,6 +79,6 @@ extension RemoteHost {
         advice: "use 'keelson fleet apply' to repair or upgrade it")
     }
     try install(program: try Files.read(try Machine.executablePath()))
-    steps.done(name, "installed \(Self.programPath)")
+    steps.printStep(name, "installed \(Self.programPath)")
   }
 }

@@ -8,26 +8,26 @@ import KubeClientCore
 import Linux
 
 extension Command {
-  static let hostsDrain = nodeVerb("__drain", "Drain a node for keelson fleet.") {
+  static let hostsDrain = makeNodeCommand("__drain", "Drain a node for keelson fleet.") {
     try await $0.drain(timeout: $1.duration("timeout"))
   }
 
-  static let hostsUncordon = nodeVerb("__uncordon", "Undo the cordon of keelson fleet.") {
+  static let hostsUncordon = makeNodeCommand("__uncordon", "Undo the cordon of keelson fleet.") {
     drain, _ in
     try await drain.uncordon()
   }
 
-  private static func nodeVerb(
+  private static func makeNodeCommand(
     _ name: String, _ summary: String,
     _ body: @escaping @Sendable (NodeDrain, FlagValues) async throws -> Void
   ) -> Command {
     Command(name, summary: summary) {
-      var flags = FlagSet.ofCluster("keelson hosts " + name, operands: "NAME")
+      var flags = FlagSet.forClusterCommand("keelson hosts " + name, operands: "NAME")
       flags.declare("timeout", .duration, default: "10m", help: "maximum time to wait")
       return flags
     } run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, directory, loop in
-        guard values.operands.count == 1 else { throw BadFlag("expected the name of one node") }
+        guard values.operands.count == 1 else { throw InvalidFlagError("expected the name of one node") }
         try plan.requireControlPlane()
         let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
         try await body(NodeDrain(node: values.operands[0], api: api, loop: loop), values)

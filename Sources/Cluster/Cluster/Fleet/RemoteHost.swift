@@ -8,7 +8,7 @@ import NodeAgentCore
 
 /// A host in an inventory, reached with the user's ssh client. Commands run there as root.
 struct RemoteHost {
-  let entry: FleetInventory.Entry
+  let entry: FleetInventory.HostEntry
   /// The path of ssh, and its flags.
   let ssh: [String]
 
@@ -25,8 +25,8 @@ struct RemoteHost {
   }
 
   /// Returns the command line of ssh with those options that have a value.
-  static func ssh(options: [(flag: String, value: String?)]) throws -> [String] {
-    guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
+  static func sshCommandLine(options: [(flag: String, value: String?)]) throws -> [String] {
+    guard let ssh = Process.findExecutable("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
       throw CommandError(
         "required program not found: ssh", advice: "run 'apt-get install -y openssh-client'")
     }
@@ -40,29 +40,29 @@ struct RemoteHost {
 
   /// Installs and starts the systemd unit, which takes over the running cluster.
   func enableService() throws {
-    try run("umask 022; mkdir -p \(Files.directory(of: Self.unitPath))")
+    try runShellCommand("umask 022; mkdir -p \(Files.directory(of: Self.unitPath))")
     try write(Self.unit, to: Self.unitPath, mode: "644")
-    try run("systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
+    try runShellCommand("systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
   }
 
   /// Runs `keelson join` with the token in the output of `keelson token create`.
   @discardableResult
   func join(_ address: IPv4Address, tokenIn text: String) throws -> String {
-    try run(
+    try runShellCommand(
       "keelson join \(address) - \(identityFlags)", input: Bytes("\(try JoinToken(in: text))\n"))
   }
 
   /// Runs a shell command and returns its output. An error includes the last lines of stderr.
   @discardableResult
-  func run(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)) throws
+  func runShellCommand(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)) throws
     -> String
   {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
     let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
     let arguments = ssh.dropFirst() + ["--", entry.destination, command]
-    let run: SubprocessRun
+    let run: SubprocessResult
     do {
-      run = try SubprocessRun(
+      run = try SubprocessResult(
         ProcessSpecification(ssh[0], Array(arguments)), input: input, timeout: timeout)
     } catch {
       throw CommandError(error.message)
@@ -93,7 +93,7 @@ struct RemoteHost {
         "if [ -f \(Self.directory)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
       ]
     var values: [Substring: Substring] = [:]
-    for line in try run(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
+    for line in try runShellCommand(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
       let marker = line.prefix { $0 != " " }
       values[marker] = line.dropFirst(marker.count + 1)
     }
@@ -104,7 +104,7 @@ struct RemoteHost {
     observation.program = digest("program")
     for (index, file) in files.enumerated() { observation.files[file] = digest("file-\(index)") }
     observation.service = values["keelson-service"].map {
-      FleetPlan.Service(unit: digest("unit"), isEnabledAndActive: $0 == "enabled active")
+      FleetPlan.SystemdUnitState(unit: digest("unit"), isEnabledAndActive: $0 == "enabled active")
     }
     observation.hasCluster = values["keelson-report"] != nil
     observation.report = values["keelson-report"].flatMap {
@@ -117,7 +117,7 @@ struct RemoteHost {
   /// the path of the new file.
   func write(_ bytes: Bytes, to path: String, mode: String, validation: String = "true") throws {
     let new = (Files.directory(of: path) + "/.keelson-fleet.new").shellWord
-    try run(
+    try runShellCommand(
       "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(Files.directory(of: path).shellWord); "
         + "cat > \"$new\"; test $(wc -c < \"$new\") = \(bytes.count); chmod \(mode) \"$new\"; \(validation); "
         + "sync \"$new\"; mv \"$new\" \(path.shellWord)",

@@ -78,7 +78,7 @@ extension HostRecords.Write {
     case .deleteNode(let name):
       // While the heartbeat exists, the Node would be registered again.
       [
-        .delete(NodeKeys(node: name).heartbeat),
+        .delete(NodeStoreKeys(node: name).heartbeat),
         .delete(StoreKey.object(ObjectKey(.node, name: name)).bytes),
       ]
     }

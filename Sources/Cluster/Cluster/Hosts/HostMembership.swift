@@ -58,7 +58,7 @@ struct HostMembership: Hashable, Sendable {
       ipv6 = IPv6Interface(address: address, network: network)
     }
     externalAddress = json["externalAddress"]?.string.map { IPv4Address($0) }
-    update(api: json["api"])
+    updateAPISettings(api: json["api"])
   }
 
   var json: JSONValue {
@@ -77,7 +77,7 @@ struct HostMembership: Hashable, Sendable {
     ]
   }
 
-  mutating func update(api: JSONValue?) {
+  mutating func updateAPISettings(api: JSONValue?) {
     apiAddress = api?["address"]?.string.flatMap { IPv4Address($0) }
     apiNames = (api?["names"]?.array ?? []).compactMap(\.string)
   }

@@ -13,12 +13,12 @@ struct HostRegistration {
   let loop: EventLoop
 
   /// The error for a host that is no longer part of the cluster and must not run.
-  struct Rejected: Error, CustomStringConvertible {
+  struct HostRejectedError: Error, CustomStringConvertible {
     let message: String
     var description: String { message }
   }
 
-  func observe(_ records: ClusterRecords) throws -> RegistrationPlan {
+  func makeRegistrationPlan(_ records: ClusterRecords) throws -> RegistrationPlan {
     let membership = try plan.requireMembership()
     return RegistrationPlan(
       host: membership.host, servers: membership.servers, list: records.hostList,
@@ -38,25 +38,25 @@ struct HostRegistration {
       do {
         try await store.registerAgain(host, historyIn: directory)
       } catch let rejection as HostList.Rejection {
-        throw Rejected(message: rejection.message)
+        throw HostRejectedError(message: rejection.message)
       }
     case .requestRegistration(let conflict):
       do {
-        _ = try await client.renew(plan)
+        _ = try await client.renewCertificates(plan)
       } catch {
-        throw conflict.map { Rejected(message: $0.message) } ?? error
+        throw conflict.map { HostRejectedError(message: $0.message) } ?? error
       }
     case .announce:
       try await HostJoin(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
-        .announce()
+        .announceHost()
       return "announced this host's servers again"
     case .update:
-      _ = try await store.change(to: localHost, in: plan, historyIn: directory, loop: loop)
+      _ = try await store.changeHost(to: localHost, in: plan, historyIn: directory, loop: loop)
       return updated
     case .requestUpdate:
-      _ = try await client.change(to: localHost, token: nil, plan)
+      _ = try await client.requestHostChange(to: localHost, token: nil, plan)
       return updated
-    case .reject(let rejection): throw Rejected(message: rejection.message)
+    case .reject(let rejection): throw HostRejectedError(message: rejection.message)
     }
     return "registered this host again because the store had no record of it"
   }
@@ -66,15 +66,15 @@ struct HostRegistration {
   func isRemoved() async throws -> Bool {
     let uid = try plan.requireMembership().host.uid
     if try HostHistory(in: directory).removed.contains(uid) { return true }
-    return await BootstrapClient(directory: directory, loop: loop).isRemoved(plan)
+    return await BootstrapClient(directory: directory, loop: loop).isHostRemoved(plan)
   }
 
   private func checkAuthorities(_ records: ClusterRecords) throws {
-    guard let key = try SymmetricKey.ofCluster(in: directory) else { return }
+    guard let key = try SymmetricKey.readClusterKey(in: directory) else { return }
     do {
       _ = try records.authorities?.signers(key: key)
     } catch {
-      throw Rejected(
+      throw HostRejectedError(
         message: "the store contains the data of another cluster; if you restored that cluster's "
           + "snapshot, also restore its cluster.json file and pki directory")
     }
@@ -85,8 +85,8 @@ extension HostStore {
   /// Writes the record of a host that the store has lost. Throws `HostList.Rejection` if the host
   /// was removed or conflicts with another.
   func registerAgain(_ host: Host, historyIn directory: ClusterDirectory) async throws {
-    _ = try await update { records in
-      try HostHistory(in: directory, adding: records).record(
+    _ = try await updateHost { records in
+      try HostHistory(in: directory, adding: records).hostRecord(
         registering: host, in: records.hostList)
     }
   }

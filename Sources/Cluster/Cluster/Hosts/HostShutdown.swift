@@ -24,7 +24,7 @@ struct HostShutdown {
   /// Records the removal, so that `keelson up` does not start the host again.
   func recordRemoval(of host: Host) throws {
     var history = try HostHistory(in: directory)
-    history.record(HostList(), removed: [host.uid])
+    history.recordHosts(HostList(), removed: [host.uid])
     try history.save(in: directory)
   }
 }

@@ -20,7 +20,7 @@ struct HostStore {
   }
 
   /// Closes the client after `body`, even if that throws.
-  func closing<Value>(_ body: () async throws -> Value) async throws -> Value {
+  func closingAfter<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       let value = try await body()
       await client.close()
@@ -38,7 +38,7 @@ struct HostStore {
   // MARK: - Hosts
 
   /// Writes the host that `decide` returns, and retries if the records change concurrently.
-  func update(_ decide: (ClusterRecords) throws -> Host) async throws -> Host {
+  func updateHost(_ decide: (ClusterRecords) throws -> Host) async throws -> Host {
     while true {
       let records = try await records()
       let host = try decide(records)
@@ -61,7 +61,7 @@ struct HostStore {
     for step in HostRemovalPlan.storeSteps() {
       switch step {
       case .removeMember:
-        guard let member = try await members(for: host).entry else { continue }
+        guard let member = try await memberPlan(for: host).entry else { continue }
         try await removeMember(member.id, of: host)
       case .deleteRecords: try await deleteRecords(of: host)
       }
@@ -112,17 +112,17 @@ struct HostStore {
     _ = try await client.txn(TxnRequest(success: writes.flatMap(\.operations)))
   }
 
-  func members(for host: Host) async throws -> MemberPlan {
+  func memberPlan(for host: Host) async throws -> MemberPlan {
     let member = ClusterPlan.Member(of: host)
     return MemberPlan(
       name: member.name, peerURL: member.peerURL(at: host.address),
       members: try await client.memberList().members.map {
-        MemberPlan.Entry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
+        MemberPlan.MemberEntry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
       })
   }
 
   func hasHeartbeat(_ node: String) async throws -> Bool {
-    try await client.get(NodeKeys(node: node).heartbeat) != nil
+    try await client.get(NodeStoreKeys(node: node).heartbeat) != nil
   }
 
   /// Waits until the node's heartbeat is renewed or expires. A new leader extends all leases, so a
@@ -130,7 +130,7 @@ struct HostStore {
   func isSendingHeartbeats(_ node: String, loop: EventLoop) async throws -> Bool {
     var remaining = Int64.max
     let deadline = Machine.now() + .seconds(30)
-    while let heartbeat = try await client.get(NodeKeys(node: node).heartbeat) {
+    while let heartbeat = try await client.get(NodeStoreKeys(node: node).heartbeat) {
       let seconds = try await client.leaseTimeToLive(id: heartbeat.lease).ttl
       if seconds > remaining || Machine.now() > deadline { return true }
       remaining = seconds
@@ -182,17 +182,17 @@ struct HostStore {
   // MARK: - Tokens
 
   /// Stores a grant under a lease that expires after `seconds`.
-  func add(_ grant: JoinGrant, id: String, seconds: Int64) async throws {
+  func addGrant(_ grant: JoinTokenGrant, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(
       PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
   }
 
   /// Returns the grants by token ID.
-  func grants() async throws -> [String: JoinGrant] {
+  func joinGrants() async throws -> [String: JoinTokenGrant] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
-      $0[$1.key.dropFirst(prefix.count).text] = JoinGrant(try? JSONValue(parsing: $1.value))
+      $0[$1.key.dropFirst(prefix.count).text] = JoinTokenGrant(try? JSONValue(parsing: $1.value))
     }
   }
 

@@ -14,7 +14,7 @@ extension Command {
     name: "hosts")
 
   private static let hostsList = Command("list", summary: "List the hosts and their roles.") {
-    .ofCluster("keelson hosts list")
+    .forClusterCommand("keelson hosts list")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       _ = try plan.requireMembership()
@@ -45,7 +45,7 @@ extension Command {
   private static let hostsRemove = Command(
     "remove", summary: "Remove a failed host, including its store member and Node."
   ) {
-    var flags = FlagSet.ofCluster("keelson hosts remove", operands: "NAME")
+    var flags = FlagSet.forClusterCommand("keelson hosts remove", operands: "NAME")
     flags.declare(
       "force", .boolean,
       help: "remove the host even if its node still sends heartbeats; all cluster processes on "
@@ -53,7 +53,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
+      guard values.operands.count == 1 else { throw InvalidFlagError("expected the name of one host") }
       let name = values.operands[0]
       let localHost = try plan.requireMembership().host
       if name != localHost.name { try plan.requireControlPlane() }
@@ -63,14 +63,14 @@ extension Command {
         values.boolean("force") || name == localHost.name
         ? false : try await store.isSendingHeartbeats(name, loop: loop)
       let host = try withCommandErrors {
-        try HostRemovalPlan.record(
+        try HostRemovalPlan.recordToRemove(
           named: name, in: hosts, localHost: localHost, isRunning: isRunning)
       }
       let volumes = try await store.localVolumes(of: host)
       try await store.remove(host)
       printOutput("host \(name) removed")
       printOutput(try await store.revocationNotice(for: host, in: directory))
-      HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { printError($0) }
+      HostRemovalPlan.faultToleranceWarning(removing: host, from: hosts).map { printError($0) }
       HostRemovalPlan.volumesWarning(removing: host, volumes: volumes).map { printError($0) }
       return 0
     }
@@ -79,7 +79,7 @@ extension Command {
   private static let hostsReport = Command(
     "__report", summary: "Print this host's state as JSON for keelson fleet."
   ) {
-    .ofCluster("keelson hosts __report")
+    .forClusterCommand("keelson hosts __report")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       var report = FleetHostReport(host: try plan.requireMembership().host, cluster: plan.token)
@@ -90,15 +90,15 @@ extension Command {
       let lock = try await replacement.acquireLock()
       let (processes, table) = (
         try ClusterProcesses(directory: directory),
-        try ClusterCommands(plan, directory: directory).table
+        try ClusterCommandLines(plan, directory: directory).table
       )
       report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
-      report.outdated = try Upgrade(plan: plan, directory: directory, loop: loop).outdated().map(
+      report.outdated = try HostUpgrade(plan: plan, directory: directory, loop: loop).outdatedProcesses().map(
         \.name)
       report.invalidCertificates = try directory.withFilesLocked {
         try LeafCertificateSpec.all(of: plan, in: directory).map(\.name).filter {
-          try PKIDirectory(cluster: directory).leaf($0).map {
+          try PKIDirectory(cluster: directory).readLeafCertificate($0).map {
             $0.lifetime.end <= Machine.wallTime()
           }
             ?? true

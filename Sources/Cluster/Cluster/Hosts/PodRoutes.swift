@@ -46,13 +46,13 @@ struct PodRoutes {
       if let gateway = missing[route.range], gateway == route.gateway {
         missing[route.range] = nil
       } else {
-        try kernel.perform([route.deletion])
+        try kernel.sendRequests([route.deletion])
       }
     }
     for (range, gateway) in missing.sorted(by: { $0.key < $1.key }) {
       var route = NetworkRoute(to: range, via: gateway)
       (route.origin, route.metric) = (Self.origin, UInt32(Self.origin))
-      try kernel.perform([route.addition])
+      try kernel.sendRequests([route.addition])
     }
   }
 }

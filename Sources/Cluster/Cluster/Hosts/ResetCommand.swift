@@ -8,7 +8,7 @@ extension Command {
   public static let reset = Command(
     "reset", summary: "Remove this host from its cluster; volumes are kept by default."
   ) {
-    var flags = FlagSet.ofCluster("keelson reset")
+    var flags = FlagSet.forClusterCommand("keelson reset")
     flags.declare(
       "force", letter: "f", .boolean,
       help: "reset even if the cluster is unreachable, or would stop working without this host")
@@ -21,7 +21,7 @@ extension Command {
         guard let plan = try ClusterPlan.read(directory) else {
           printOutput("There is no cluster in \(directory.path), so there is nothing to reset.")
           if Files.exists(directory.resetMarker) {
-            try handleRetainedData(in: directory, purges: values.boolean("purge"))
+            try listOrPurgeRetainedData(in: directory, purges: values.boolean("purge"))
           }
           return 0
         }
@@ -36,11 +36,11 @@ extension Command {
 }
 
 /// Lists or deletes the data that an earlier reset kept.
-private func handleRetainedData(in directory: ClusterDirectory, purges: Bool) throws {
+private func listOrPurgeRetainedData(in directory: ClusterDirectory, purges: Bool) throws {
   let steps = StepPrinter()
   for dataDirectory in try directory.dataDirectories() {
     if purges { try Mounts.removeTree(dataDirectory) }
-    steps.done(purges ? "data deleted" : "data kept", dataDirectory)
+    steps.printStep(purges ? "data deleted" : "data kept", dataDirectory)
   }
   if purges { try Files.remove(directory.resetMarker) }
 }
@@ -57,28 +57,28 @@ private struct HostReset {
 
   func run(directoryNamed pathArgument: String) async throws {
     var (record, hosts): (Host?, HostList) = (nil, HostList())
-    try await unlessForced {
+    try await ignoringErrorsIfForced {
       hosts = try await currentHosts()
       record = try withCommandErrors {
-        try HostRemovalPlan.record(leaving: try plan.requireMembership().host, in: hosts)
+        try HostRemovalPlan.recordToRemove(leaving: try plan.requireMembership().host, in: hosts)
       }
     }
-    if plan.membership != nil { directory.setUsed(true) }
+    if plan.membership != nil { directory.setUsedMarker(true) }
     let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
     for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
       switch step {
       case .stopComponents: try stop.stopAllButStore()
       case .remove(let host):
-        try await unlessForced {
-          let store = try store()
-          try await store.closing { try await store.remove(host) }
-          steps.done("cluster", "removed \(host.name)")
-          HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { printError($0) }
+        try await ignoringErrorsIfForced {
+          let store = try makeHostStore()
+          try await store.closingAfter { try await store.remove(host) }
+          steps.printStep("cluster", "removed \(host.name)")
+          HostRemovalPlan.faultToleranceWarning(removing: host, from: hosts).map { printError($0) }
         }
       case .requestRemoval(let host):
-        try await unlessForced {
-          try await BootstrapClient(directory: directory, loop: loop).leave(plan)
-          steps.done("cluster", "removed \(host.name)")
+        try await ignoringErrorsIfForced {
+          try await BootstrapClient(directory: directory, loop: loop).leaveCluster(plan)
+          steps.printStep("cluster", "removed \(host.name)")
         }
       case .stopStore: try stop.stopStore()
       case .deleteFiles: try stop.purge(namedAs: pathArgument, keepsData: !purges)
@@ -86,7 +86,7 @@ private struct HostReset {
     }
     guard try !directory.dataDirectories().isEmpty else { return }
     try Files.update(directory.resetMarker, to: Bytes())
-    steps.heading(
+    steps.printHeading(
       "PVCs get their volumes back if this host rejoins its cluster under the same name.")
     printOutput("To use a volume with another PVC: keelson help storage")
     printOutput("To delete the data: keelson reset --purge --dir \(directory.path.shellWord)")
@@ -100,16 +100,16 @@ private struct HostReset {
     }
     let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     if try await registration.isRemoved() { return HostList() }
-    let store = try store()
-    return try await store.closing {
+    let store = try makeHostStore()
+    return try await store.closingAfter {
       let records = try await store.records()
       // After a restore, the control plane hosts reserve this host's name until it leaves.
-      guard let step = try registration.observe(records).registration else {
+      guard let step = try registration.makeRegistrationPlan(records).registration else {
         return records.hostList
       }
       do {
         _ = try await registration.perform(step, records, store)
-      } catch is HostRegistration.Rejected {
+      } catch is HostRegistration.HostRejectedError {
         return HostList()
       }
       return try await store.records().hostList
@@ -117,13 +117,13 @@ private struct HostReset {
   }
 
   /// Prefers the other members, because this host's member exits when it is removed.
-  private func store() throws -> HostStore {
+  private func makeHostStore() throws -> HostStore {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
     return HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
   }
 
-  private func unlessForced(_ body: () async throws -> Void) async throws {
+  private func ignoringErrorsIfForced(_ body: () async throws -> Void) async throws {
     do {
       try await body()
     } catch {
@@ -138,7 +138,7 @@ private struct HostReset {
           reason,
           advice: "nothing was removed; to reset this host anyway, use --force" + risk)
       }
-      steps.done("cluster", "not notified of this host's removal: \(reason)")
+      steps.printStep("cluster", "not notified of this host's removal: \(reason)")
     }
   }
 }

@@ -15,7 +15,7 @@ public enum SidecarDefaults {
   private static let supervisedFlags = ["metrics-address", "lease-file", "cold-standby"]
 
   /// Returns the command's arguments, preceded by the defaults that they do not override.
-  public static func arguments(of command: Command, _ arguments: [String]) throws -> [String] {
+  public static func argumentsWithDefaults(of command: Command, _ arguments: [String]) throws -> [String] {
     // The agent would read the cluster's directory as its own --dir.
     let environment = environmentVariables().filter { $0.key != "KEELSON_DIR" }
     guard case .arguments(let declare, _) = command.syntax, case let flags = declare(),
@@ -25,29 +25,29 @@ public enum SidecarDefaults {
       flags.flags.contains { $0.name == name } && values.isGiven(name)
     }
     let node = isGiven("node") ? values.text("node") : nil
-    guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true else {
+    guard !manualFlags.contains(where: isGiven), node.map(NodeStoreKeys.isValidNodeName) ?? true else {
       return arguments
     }
-    if let notice = LocalStore.missingNotice(on: .process) { printError(notice) }
+    if let notice = LocalStoreFinder.missingStoreWarning(on: .process) { printError(notice) }
     guard let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
       let store = try? ClusterPlan.read(directory), store.isStoreOnly
     else { return arguments }
     let role = ClusterComponent.Role(rawValue: command.name)
     let sidecars = SidecarPlan(store: store, directory: directory)
     let lock = try sidecars.lock()
-    if command.name == "proxy", let node, let first = try sidecars.read()?.nodes.first,
+    if command.name == "proxy", let node, let first = try sidecars.readPlan()?.nodes.first,
       node != first
     {
       throw CommandError("this host's proxy belongs to the node \(first); omit --node")
     }
-    let plan = try sidecars.prepare(node: node, needsNetwork: role == nil)
-    let rows = try ClusterCommands(plan, directory: directory).table.rows.filter {
+    let plan = try sidecars.preparePlan(node: node, needsNetwork: role == nil)
+    let rows = try ClusterCommandLines(plan, directory: directory).table.rows.filter {
       $0.arguments.dropFirst().first == command.name
     }
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
-    try record(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
+    try recordProcess(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var keepsFlag = true
@@ -65,7 +65,7 @@ public enum SidecarDefaults {
 
   /// Records this process for `keelson status` and `keelson store down`. Of several replicas, the
   /// one that started last is recorded.
-  private static func record(_ name: String, hasReplicas: Bool, in directory: ClusterDirectory)
+  private static func recordProcess(_ name: String, hasReplicas: Bool, in directory: ClusterDirectory)
     throws
   {
     if !hasReplicas, let other = try ClusterProcesses(directory: directory).process(name) {

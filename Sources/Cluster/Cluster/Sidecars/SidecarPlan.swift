@@ -17,7 +17,7 @@ struct SidecarPlan {
   private var file: String { directory.run + "/sidecars.json" }
 
   /// Returns the recorded plan, or nil if no sidecar has started since the store did.
-  func read() throws -> ClusterPlan? {
+  func readPlan() throws -> ClusterPlan? {
     guard store.isStoreOnly, Files.exists(file) else { return nil }
     do {
       return try ClusterPlan(decoding: Files.read(file))
@@ -37,8 +37,8 @@ struct SidecarPlan {
 
   /// Records the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
   /// creates the cluster network if the host allows that.
-  func prepare(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
-    let recorded = try read()
+  func preparePlan(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
+    let recorded = try readPlan()
     var plan = recorded ?? initialPlan
     if let node = node ?? (needsNetwork && plan.nodes.isEmpty ? ClusterPlan.nodeName(0) : nil),
       !plan.nodes.contains(node)
@@ -51,8 +51,8 @@ struct SidecarPlan {
     func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
     if needsNetwork {
       let networkExists = try recorded?.activeNetwork(in: directory)?.exists() == true
-      try NetworkPlanning(
-        directory: directory, options: .none(), earlier: networkExists ? recorded : store,
+      try NetworkPlanner(
+        directory: directory, options: .empty(), earlier: networkExists ? recorded : store,
         steps: StepPrinter()
       ).setUp(&plan, record: record)
       HostFirewall(plan: plan, directory: directory).synchronize(steps: StepPrinter())
@@ -80,7 +80,7 @@ struct SidecarPlan {
 
   private var initialPlan: ClusterPlan {
     var plan = store
-    plan.activateAll()
+    plan.activateAllProcesses()
     if store.isStandaloneStore { plan.nodeSettings.runtime = NodeDirectory.defaultRuntime }
     plan.hasStaticPods = false
     plan.nodes = Array(plan.nodes.prefix(1))
@@ -99,13 +99,13 @@ struct SidecarPlan {
   ///
   /// A controller manager or scheduler keeps running. It stays recorded for the store's next start,
   /// unless the store `becomesCluster` and gets its own.
-  func remove(becomesCluster: Bool = false, steps: StepPrinter) throws {
+  func tearDown(becomesCluster: Bool = false, steps: StepPrinter) throws {
     let processes = try ClusterProcesses(directory: directory)
     for name in ClusterComponent.Role.allCases.map(\.rawValue)
     where try becomesCluster || processes.process(name) == nil {
       try Files.removeTree(directory.pidFile(of: name))
     }
-    guard var plan = try read() else { return }
+    guard var plan = try readPlan() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
       let stop = ClusterStop(plan: plan, directory: directory, steps: steps)

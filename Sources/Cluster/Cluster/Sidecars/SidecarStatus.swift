@@ -24,12 +24,12 @@ struct SidecarStatus {
 
   /// Returns the sidecars that were started on this host, except those that take part in a leader
   /// election.
-  func local(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
+  func localSidecars(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
     guard store.isStoreOnly else { return [] }
     let processes = try ClusterProcesses(directory: directory)
     var entries: [Entry] = []
     // `isHung` returns nil if the read that it depends on has failed.
-    func add(
+    func addSidecarEntry(
       _ name: String, _ command: String, _ finding: HealthFinding.ID,
       isHung: (ProcessStatus) async throws -> Bool?
     ) async throws {
@@ -41,8 +41,8 @@ struct SidecarStatus {
       }
       entries.append((sidecar, process))
     }
-    func isOverdue(_ process: ProcessStatus) -> Bool {
-      stored.records != nil && HostHealth.age(of: process) > Self.heartbeatSecondsMax
+    func isHeartbeatOverdue(_ process: ProcessStatus) -> Bool {
+      stored.records != nil && HostHealth.ageInSeconds(of: process) > Self.heartbeatSecondsMax
     }
 
     for role in ClusterComponent.Role.allCases {
@@ -50,20 +50,20 @@ struct SidecarStatus {
       let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
       if isCandidate == true { continue }
       let finding: HealthFinding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      try await add(name, name, finding) { isOverdue($0) ? isCandidate.map { !$0 } : false }
+      try await addSidecarEntry(name, name, finding) { isHeartbeatOverdue($0) ? isCandidate.map { !$0 } : false }
     }
-    guard let plan = try SidecarPlan(store: store, directory: directory).read() else {
+    guard let plan = try SidecarPlan(store: store, directory: directory).readPlan() else {
       return entries
     }
     for server in plan.apiServers {
-      try await add(server.name, "apiserver", .apiServerDown) { _ in
-        try await ReadinessProbe(plan: plan, directory: directory, loop: loop).timesOut(
+      try await addSidecarEntry(server.name, "apiserver", .apiServerDown) { _ in
+        try await ReadinessProbe(plan: plan, directory: directory, loop: loop).doesTimeOut(
           at: server.url)
       }
     }
     for node in plan.nodes {
-      try await add(node, "agent --node \(node)", .nodeAgentDown) { process in
-        guard isOverdue(process) else { return false }
+      try await addSidecarEntry(node, "agent --node \(node)", .nodeAgentDown) { process in
+        guard isHeartbeatOverdue(process) else { return false }
         return stored.nodes[node].map { !NodeHealth(node, entries: $0).hasHeartbeat }
       }
     }
@@ -72,10 +72,10 @@ struct SidecarStatus {
       for (daemon, command, finding) in [
         (site.proxy, "proxy", HealthFinding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
       ] {
-        try await add(daemon.name, command, finding) { _ in
+        try await addSidecarEntry(daemon.name, command, finding) { _ in
           // Without the bridge, the request would go to the default gateway.
-          if let bridge = network.bridge, try bridge.owner() != .thisCluster { return true }
-          return await ReadinessProbe(loop: loop).timesOut(at: "http://\(daemon.health)")
+          if let bridge = network.bridge, try bridge.lookUpOwner() != .thisCluster { return true }
+          return await ReadinessProbe(loop: loop).doesTimeOut(at: "http://\(daemon.health)")
         }
       }
     }
@@ -84,18 +84,18 @@ struct SidecarStatus {
 
   /// Returns the candidates of all elections, on any host.
   static func electionRows(_ client: StoreClient) async throws(StoreError) -> [[String]] {
-    var rows = try await Elections.read(client).summaries.map { [printable($0), "-", "-", $1] }
+    var rows = try await LeaderElections.read(client).summaries.map { [printable($0), "-", "-", $1] }
     var elections: [Bytes: [KeyValue]] = [:]
     var request = RangeRequest(prefix: reconcilers)
     (request.limit, request.keysOnly) = (100, true)
     for _ in 0..<requestsMax {
       let page = try await client.range(request)
-      for owner in Set(page.kvs.compactMap { owner(of: $0.key, under: "election") }) {
+      for owner in Set(page.kvs.compactMap { ownerPrefix(of: $0.key, under: "election") }) {
         let prefix = Bytes(joining: [owner, "election/"])
         elections[owner] = try await client.range(RangeRequest(prefix: prefix)).kvs
       }
       guard page.more, let last = page.kvs.last?.key else { break }
-      let markers = owner(of: last, under: "keys").map { Bytes(joining: [$0, "keys/"]) }
+      let markers = ownerPrefix(of: last, under: "keys").map { Bytes(joining: [$0, "keys/"]) }
       request.key = markers.map(KeyRanges.end(ofPrefix:)) ?? Bytes(last.array + [0])
     }
     for (owner, candidates) in elections.sorted(by: { $0.key < $1.key }) {
@@ -113,7 +113,7 @@ struct SidecarStatus {
   }
 
   /// Returns the state prefix of the reconciler, or of its host, that has `key` in this directory.
-  private static func owner(of key: Bytes, under name: Bytes) -> Bytes? {
+  private static func ownerPrefix(of key: Bytes, under name: Bytes) -> Bytes? {
     let parts = key.array.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       .map { Bytes(Array($0)) }
     let depth = parts.count > 3 && parts[3] == "hosts" ? 5 : 3
@@ -123,6 +123,6 @@ struct SidecarStatus {
 
   /// Quotes unprintable text, because any writer of an election key controls its contents.
   private static func printable(_ text: String) -> String {
-    text.unicodeScalars.allSatisfy(GoText.isPrintable) ? text : GoText.quoted(text)
+    text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable) ? text : GoStringFormatting.quoted(text)
   }
 }

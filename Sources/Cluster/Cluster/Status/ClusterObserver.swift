@@ -40,14 +40,14 @@ struct ClusterObserver: Sendable {
   ) {
     // Reading the local copy of the host list needs no quorum.
     let known = localOnly ? [] : try plan.otherHosts(in: directory)
-    async let first = query(known)
+    async let first = queryHosts(known)
     async let reading = localOnly ? StoredClusterState() : readStore()
     async let apiAddress = localOnly ? nil : probeAPIAddress()
     let (status, report) = try await HostHealth.observe(plan, directory: directory, loop: loop)
     let stored = try await reading
     let hosts = stored.hosts ?? known
     let added = hosts.filter { host in !known.contains { Self.isSameHost($0, host) } }
-    let results = try await query(added) + first
+    let results = try await queryHosts(added) + first
 
     let local = ObservedHost(
       name: plan.hostName, address: "\(plan.membership?.host.address ?? .loopback)",
@@ -65,7 +65,7 @@ struct ClusterObserver: Sendable {
         probes.append(member)
       }
     }
-    snapshot.members = localOnly ? probes.map(\.health) : try await members(probes)
+    snapshot.members = localOnly ? probes.map(\.health) : try await memberHealth(probes)
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
     snapshot.failedAddOns = stored.failedAddOns
@@ -79,11 +79,11 @@ struct ClusterObserver: Sendable {
     (one.name, one.address, one.roles) == (other.name, other.address, other.roles)
   }
 
-  private func query(_ hosts: [Host]) async throws -> [(
+  private func queryHosts(_ hosts: [Host]) async throws -> [(
     host: Host, observed: ObservedHost, member: MemberProbe?
   )] {
     try await hosts.concurrentMap { host in
-      async let observed = HealthEndpoint(directory: directory, loop: loop).observe(
+      async let observed = HealthEndpoint(directory: directory, loop: loop).fetchHealth(
         host, plan: plan)
       guard host.roles.contains(.store) else { return (host, await observed, nil) }
       let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasSingleCA)
@@ -95,20 +95,20 @@ struct ClusterObserver: Sendable {
   }
 
   /// Compares the members with the Raft membership, which alone determines the quorum.
-  private func members(_ probes: [MemberProbe]) async throws -> [MemberHealth] {
+  private func memberHealth(_ probes: [MemberProbe]) async throws -> [MemberHealth] {
     let source = probes.first { $0.health.servesReads } ?? probes.first { $0.memberList != nil }
     guard let list = source?.memberList else { return probes.map(\.health) }
-    func matches(_ entry: Member, _ member: MemberHealth) -> Bool {
+    func isSameMember(_ entry: Member, _ member: MemberHealth) -> Bool {
       entry.name == member.name || String(entry.id, radix: 16) == member.id
     }
     let planned = probes.map { probe in
       var member = probe.health
-      member.isVoter = list.contains { matches($0, member) && !$0.isLearner }
+      member.isVoter = list.contains { isSameMember($0, member) && !$0.isLearner }
       return member
     }
     // These voters were added with `keelson store member add`.
     let others = list.filter { entry in
-      !entry.isLearner && !planned.contains { matches(entry, $0) }
+      !entry.isLearner && !planned.contains { isSameMember(entry, $0) }
     }
     return try await planned
       + others.concurrentMap { entry in
@@ -124,7 +124,7 @@ struct ClusterObserver: Sendable {
     guard let (client, records) = try await access.firstServingMember() else {
       return StoredClusterState()
     }
-    return try await HostStore(client).closing {
+    return try await HostStore(client).closingAfter {
       var stored = StoredClusterState()
       let prefix = Bytes(BackupRecord.keyPrefix)
       stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
@@ -147,7 +147,7 @@ struct ClusterObserver: Sendable {
   }
 
   private static func readNode(_ name: String, _ client: StoreClient) async throws -> NodeHealth {
-    let keys = NodeKeys(node: name)
+    let keys = NodeStoreKeys(node: name)
     let entries = [try await client.get(keys.heartbeat), try await client.get(keys.actualNode)]
     return NodeHealth(name, entries: entries.compactMap(\.self))
   }

@@ -33,11 +33,11 @@ struct HealthEndpoint: Sendable {
   // MARK: - The server
 
   /// Opens the port on a host without the control plane role. Such a host also works without it.
-  func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapPort? {
+  func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapListener? {
     do {
       let server = BootstrapServer(
         directory: directory, loop: loop, logger: logger, acceptsJoins: false)
-      return try BootstrapPort(server, plan: plan, loop: loop)
+      return try BootstrapListener(server, plan: plan, loop: loop)
     } catch {
       logger.warn(
         "failed to open the health port; other hosts cannot check this host",
@@ -76,28 +76,28 @@ struct HealthEndpoint: Sendable {
   // MARK: - The client
 
   /// Requests the report of another host.
-  func observe(_ host: Host, plan: ClusterPlan) async -> ObservedHost {
+  func fetchHealth(_ host: Host, plan: ClusterPlan) async -> ObservedHost {
     let sent = Machine.wallTime()
     var observed = ObservedHost(
       name: host.name, address: "\(host.address)", roles: host.roles,
-      response: await request(host, port: HostMembership.hostAgentPort, plan: plan))
+      response: await requestReport(host, port: HostMembership.hostAgentPort, plan: plan))
     // Reports have a precision of one second.
-    observed.measureClock(
+    observed.setClockOffset(
       sent: WallTime(milliseconds: sent.milliseconds - 1000), received: Machine.wallTime())
     if case .unreachable = observed.response, host.roles == .node,
       plan.roles.contains(.controlPlane),
-      case .unreachable = await request(host, port: HostMembership.agentPort, plan: plan)
+      case .unreachable = await requestReport(host, port: HostMembership.agentPort, plan: plan)
     {
       observed.isKubeletPortUnreachable = true
     }
     return observed
   }
 
-  private func request(_ host: Host, port: UInt16, plan: ClusterPlan) async -> ObservedHost.Response
+  private func requestReport(_ host: Host, port: UInt16, plan: ClusterPlan) async -> ObservedHost.Response
   {
     let credentials = TLSCredentials(
-      certificateFile: directory.certificate(LeafCertificateSpec.hostFile),
-      privateKeyFile: directory.key(LeafCertificateSpec.hostFile))
+      certificateFile: directory.certificateFile(LeafCertificateSpec.hostFile),
+      privateKeyFile: directory.privateKeyFile(LeafCertificateSpec.hostFile))
     let trusted = plan.caBundlePath(Self.certificate(of: host).domain, in: directory)
     var tls = TLSSettings.client(credentials, trustedFile: trusted, protocols: ["http/1.1"])
     // A wrong clock and an expired certificate are among the faults to report.

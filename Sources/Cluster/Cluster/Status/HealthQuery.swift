@@ -6,7 +6,7 @@ import JSON
 public import Objects
 
 /// The findings of `keelson status`, for `keelson why`.
-public struct HealthQuery: Sendable {
+public struct ObjectHealthQuery: Sendable {
   private let health: ClusterHealth?
 
   /// The kinds of object that a finding can affect.
@@ -23,7 +23,7 @@ public struct HealthQuery: Sendable {
     health = try? await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
   }
 
-  public func lines(about object: StoredObject) -> [String] {
+  public func findingLines(about object: StoredObject) -> [String] {
     let findings = health?.findings(
       about: object.objectKey?.kind.name.lowercased() ?? "", namespace: object.meta.namespace,
       name: object.meta.name, node: object.json["spec"]?["nodeName"]?.string ?? "")

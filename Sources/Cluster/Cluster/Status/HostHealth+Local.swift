@@ -30,13 +30,13 @@ extension HostHealth {
     let status =
       plan.membership == nil || !Files.exists(directory.replacementLock)
       ? try await read()
-      : try await replacement.betweenReplacements(timeout: ClusterStatus.timeout, read)
+      : try await replacement.withoutConcurrentReplacement(timeout: ClusterStatus.timeout, read)
     return (status, try HostHealth(status, plan: plan, directory: directory))
   }
 
   private init(_ status: ClusterStatus, plan: ClusterPlan, directory: ClusterDirectory) throws {
     self.init(version: ProductVersion.text, time: Machine.wallTime(), directory: directory.path)
-    uptimeSeconds = status.supervisor.map(Self.age)
+    uptimeSeconds = status.supervisor.map(Self.ageInSeconds)
     if status.isSupervisorHung { hungSupervisorPID = status.supervisor.map { Int64($0.pid) } }
     if let address = plan.membership?.host.address {
       var kernel = try NetlinkSocket(.route)
@@ -52,7 +52,7 @@ extension HostHealth {
       registration = .removed
     }
     let conflict = try? RestoreConflict(in: directory)
-    (otherCluster, replacedBy) = (conflict?.otherCluster(at: time), conflict?.replacedBy)
+    (otherCluster, replacedBy) = (conflict?.otherClusterAddress(at: time), conflict?.replacedBy)
     unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
     isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
     members = status.members.map(\.probe.health)
@@ -64,9 +64,9 @@ extension HostHealth {
     for case (let name, let process?) in [(Self.supervisorName, status.supervisor)] + reporters {
       problems += ProcessProblems.read(pid: process.pid).map { ComponentProblem($0, of: name) }
     }
-    (hasTestPods, isOverloaded) = (ProbePods.exist, HostLoad.slowdown > 1)
+    (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
     nodes = status.nodes.compactMap(\.health)
-    let paths = plan.members.map { directory.data(of: $0.name) } + plan.nodes.map(directory.node)
+    let paths = plan.members.map { directory.dataPath(of: $0.name) } + plan.nodes.map(directory.nodePath)
     // Directories on the same device share one entry.
     var devices: Set<UInt64> = []
     for path in [directory.path] + paths.filter(Files.exists)
@@ -83,7 +83,7 @@ extension HostHealth {
   }
 
   /// The seconds since the process started. The kernel counts 100 ticks per second.
-  static func age(of process: ProcessStatus) -> Int64 {
+  static func ageInSeconds(of process: ProcessStatus) -> Int64 {
     let text = (try? Files.read("/proc/uptime").text) ?? ""
     let uptime = Int64(text.prefix(while: \.isNumber)) ?? 0
     return max(0, uptime - Int64(clamping: process.startTicks / 100))
@@ -92,12 +92,12 @@ extension HostHealth {
   private static func components(_ status: ClusterStatus, _ directory: ClusterDirectory)
     -> [Component]
   {
-    func component(
+    func makeComponent(
       _ name: String, _ kind: Component.Kind, _ process: ProcessStatus?,
       _ probe: ProcessReadiness = .ready
     ) -> Component {
       let restarts = CrashCount(of: name, in: directory).value
-      let isNew = process.map { age(of: $0) < crashLoop.seconds } ?? true
+      let isNew = process.map { ageInSeconds(of: $0) < crashLoop.seconds } ?? true
       if status.supervisor != nil, restarts >= crashLoop.restarts, isNew {
         return Component(
           name: name, kind: kind, state: .crashLooping, detail: "\(restarts) restarts")
@@ -113,36 +113,36 @@ extension HostHealth {
       }
     }
     var all = status.members.map {
-      component(
+      makeComponent(
         $0.plan.name, .member, $0.process,
         $0.probe.health.failure.map { .unreachable($0) } ?? .ready)
     }
     if let hostAgent = status.hostAgent {
-      all.append(component(HostMembership.hostAgentName, .hostAgent, hostAgent.process))
+      all.append(makeComponent(HostMembership.hostAgentName, .hostAgent, hostAgent.process))
     }
-    all += status.apiServers.map { component($0.plan.name, .apiServer, $0.process, $0.state) }
+    all += status.apiServers.map { makeComponent($0.plan.name, .apiServer, $0.process, $0.state) }
     all += status.components.map {
       let election =
         $0.ledReconcilers == nil || $0.isCandidate
         ? ProcessReadiness.ready : .notReady("not in leader election")
-      return component(
+      return makeComponent(
         $0.plan.name, $0.plan.role == .scheduler ? .scheduler : .controllerManager, $0.process,
         $0.liveness == .ready ? election : $0.liveness)
     }
     all += status.nodes.map { node in
       let isUnknown = node.health == nil && status.reachesStore
-      return component(
+      return makeComponent(
         node.name, .nodeAgent, node.process,
         isUnknown ? .notReady("its keys in the store could not be read") : .ready)
     }
     all += (status.network?.daemons ?? []).map { daemon in
-      var result = component(
+      var result = makeComponent(
         daemon.name, daemon.isProxy ? .proxy : .dns, daemon.process,
         daemon.report?.failure.map { .notReady($0) } ?? daemon.readiness)
       result.problems = daemon.report?.problems ?? []
       return result
     }
-    return all + status.addOns.map { component($0.name, .addOn, $0.process) }
+    return all + status.addOns.map { makeComponent($0.name, .addOn, $0.process) }
   }
 
   /// Reads the certificates without a lock, because a hung process may hold it.
@@ -151,7 +151,7 @@ extension HostHealth {
   {
     let files = PKIDirectory(cluster: directory)
     let caCertificates = plan.domains.map { domain in
-      let lifetimes = ((try? files.certificates(domain.caName)) ?? []).map(\.lifetime)
+      let lifetimes = ((try? files.readCertificates(domain.caName)) ?? []).map(\.lifetime)
       // The first CA signs. It may come close to its expiry if its successor already exists.
       let now = Machine.wallTime()
       let signer = lifetimes.first.flatMap { $0.isValid(at: now) ? nil : $0 }
@@ -163,8 +163,8 @@ extension HostHealth {
         // During a renewal, the new key is in place before the new certificate.
         let renewed = leaf.name + TLSCredentials.pendingSuffix
         let certificate =
-          (try? files.leaf(leaf.name)) ?? (try? files.certificates(renewed).first)
-          ?? (try? files.leaf(leaf.name))
+          (try? files.readLeafCertificate(leaf.name)) ?? (try? files.readCertificates(renewed).first)
+          ?? (try? files.readLeafCertificate(leaf.name))
         return Certificate(name: leaf.name, isCA: false, lifetime: certificate?.lifetime)
       }
   }
@@ -173,7 +173,7 @@ extension HostHealth {
 extension HostHealth.Disk {
   /// Measures the file system of `path`. Without free inodes, no space is available.
   init(measuring path: String) throws(Errno) {
-    let space = try Files.space(path)
+    let space = try Files.fileSystemSpace(path)
     let hasInodes = space.totalInodes == 0 || space.freeInodes > 0
     self.init(
       path: path, totalBytes: Int64(clamping: space.totalBytes),

@@ -14,20 +14,20 @@ final class NetworkMonitor {
   private let loop: EventLoop
   private let logger: Logger
   private var worker: WorkerPool?
-  private var sites: [String: Site] = [:]
+  private var sites: [String: NetworkNamespaceState] = [:]
   private var timer: LoopTimer?
   private var isOutdated = true
   private var lastError: String?
 
   /// One network namespace.
-  private final class Site {
-    var round: NetworkRound
+  private final class NetworkNamespaceState {
+    var round: NetworkTestRound
     var checks: NetworkChecks
-    var pods: ProbePods?
+    var pods: NetworkCheckPods?
     var listener: TCPListener?
     var ingressPorts: [UInt16] = []
 
-    init(_ round: NetworkRound) { (self.round, checks) = (round, NetworkChecks(node: round.node)) }
+    init(_ round: NetworkTestRound) { (self.round, checks) = (round, NetworkChecks(node: round.node)) }
 
     deinit { listener?.close() }
   }
@@ -41,84 +41,84 @@ final class NetworkMonitor {
   func start() {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {
-      update()
+      reloadSitesIfOutdated()
       for site in sites.values { createPods(of: site) }
     }
-    schedule(after: .seconds(10))
+    scheduleRound(after: .seconds(10))
   }
 
   /// Reads the plan and the hosts again before the next round.
   func invalidate() { isOutdated = true }
 
-  private func schedule(after delay: Duration) {
+  private func scheduleRound(after delay: Duration) {
     timer = loop.schedule(after: delay) { [weak self] in
       guard let self else { return }
-      update()
-      run(sites.keys.sorted()[...])
+      reloadSitesIfOutdated()
+      testSites(sites.keys.sorted()[...])
     }
   }
 
-  private func update() {
+  private func reloadSitesIfOutdated() {
     guard exchange(&isOutdated, with: false) else { return }
     do {
-      let rounds = try NetworkRound.all(of: .existing(in: directory), in: directory)
+      let rounds = try NetworkTestRound.all(of: .existing(in: directory), in: directory)
       sites = sites.filter { name, site in
         rounds.contains { $0.node == name && $0.agentCommand == site.round.agentCommand }
       }
       for round in rounds {
-        sites[round.node] = sites[round.node] ?? Site(round)
+        sites[round.node] = sites[round.node] ?? NetworkNamespaceState(round)
         sites[round.node]?.round = round
       }
       if !rounds.isEmpty, worker == nil { worker = try WorkerPool(threads: 1) }
     } catch {
       isOutdated = true
-      log(error)
+      logIfChanged(error)
     }
   }
 
   /// Tests one site after the other, and then publishes the problems.
-  private func run(_ names: ArraySlice<String>) {
+  private func testSites(_ names: ArraySlice<String>) {
     guard let site = names.first.flatMap({ sites[$0] }), let worker else {
       let problems = sites.sorted { $0.key < $1.key }.flatMap {
         $1.checks.problems(at: loop.now, peerFix: $1.round.peerFix)
       }
       ProcessProblems.set(problems, of: "network")
-      return schedule(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
+      return scheduleRound(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
     }
     let round = site.round
-    if (try? round.within { site.pods?.isIntact }) != true { createPods(of: site) }
+    if (try? round.withNodeNamespace { site.pods?.isIntact }) != true { createPods(of: site) }
     guard let pods = site.pods else {
       site.checks.record([.podToPod: lastError ?? "cannot create a test pod"], at: loop.now)
-      return run(names.dropFirst())
+      return testSites(names.dropFirst())
     }
-    let peers = site.checks.peers(among: Array(round.peers.keys))
+    let peers = site.checks.peersToTest(among: Array(round.peers.keys))
     loop.offload(to: worker) {
-      try? round.within { round.run(from: pods, peers: peers) }
-    } completion: { [weak self] (outcome: NetworkRound.Outcome?) in
+      try? round.withNodeNamespace { round.run(from: pods, peers: peers) }
+    } completion: { [weak self] (outcome: NetworkTestRound.Outcome?) in
       guard let self else { return }
       site.checks.record(outcome?.results ?? [:], at: loop.now)
       site.ingressPorts = outcome?.ingressPorts ?? []
-      run(names.dropFirst())
+      testSites(names.dropFirst())
     }
   }
 
-  private func createPods(of site: Site) {
+  private func createPods(of site: NetworkNamespaceState) {
     site.listener.take()?.close()
     site.pods = nil
     do {
       let round = site.round
-      let pods = try round.within { try ProbePods(round.settings, directory: directory.run) }
+      let pods = try round.withNodeNamespace { try NetworkCheckPods(round.settings, directory: directory.run) }
       site.listener = try TCPListener(pods.listen(), at: .anyV4, loop: loop) {
         [unowned site] client, _ in
-        ProbePods.respond(on: client, ingressPorts: site.ingressPorts)
+        NetworkCheckPods.respond(on: client, ingressPorts: site.ingressPorts)
       }
       (site.pods, lastError) = (pods, nil)
     } catch {
-      log(error)
+      logIfChanged(error)
     }
   }
 
-  private func log(_ error: any Error) {
+  private func logIfChanged(_ error: any Error) {
     guard exchange(&lastError, with: "\(error)") != "\(error)" else { return }
     logger.warn("failed to test the pod network", ["error": "\(error)"])
   }

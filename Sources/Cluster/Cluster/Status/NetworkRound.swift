@@ -9,7 +9,7 @@ import NodeNetwork
 import NodeNetworkCore
 
 /// The addresses that one node tests, and the connections of one round. Its methods block.
-struct NetworkRound: Sendable {
+struct NetworkTestRound: Sendable {
   let node: String
   let agentCommand: [String]
   let settings: NetworkSettings
@@ -32,7 +32,7 @@ struct NetworkRound: Sendable {
   }
 
   /// Returns one round for each network namespace of this host, and none with CNI plugins.
-  static func all(of plan: ClusterPlan, in directory: ClusterDirectory) throws -> [NetworkRound] {
+  static func all(of plan: ClusterPlan, in directory: ClusterDirectory) throws -> [NetworkTestRound] {
     guard let network = plan.activeNetwork(in: directory), !plan.nodeSettings.usesCNIPlugins
     else { return [] }
     var nodes: [String: Peer] = [:]
@@ -44,20 +44,20 @@ struct NetworkRound: Sendable {
         Peer(.v4(host.address), pods: $0)
       }
     }
-    let table = try ClusterCommands(plan, directory: directory).table
+    let table = try ClusterCommandLines(plan, directory: directory).table
     return try network.sites.map { site in
       let (node, command) = (site.nodes[0], table[site.nodes[0]]?.command ?? [])
       let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
-      return NetworkRound(
-        node: node, agentCommand: command, settings: try flags.network(),
-        peers: nodes.filter { $0.key != node }, peerFix: peerFix(for: plan),
+      return NetworkTestRound(
+        node: node, agentCommand: command, settings: try flags.networkSettings(),
+        peers: nodes.filter { $0.key != node }, peerFix: peerFailureAdvice(for: plan),
         namespace: site.namespace, address: site.address, nameServer: network.nameServer,
         apiService: IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443))
     }
   }
 
   /// The advice for nodes that reach each other while their pods do not.
-  private static func peerFix(for plan: ClusterPlan) -> String {
+  private static func peerFailureAdvice(for plan: ClusterPlan) -> String {
     let firewalls = "check the hosts' firewalls and routes; see 'keelson help host-networks'"
     guard plan.membership != nil else { return firewalls }
     let overlay = plan.network.overlay
@@ -71,14 +71,14 @@ struct NetworkRound: Sendable {
   }
 
   /// Runs `body` in the node's network namespace.
-  func within<Value>(_ body: () throws -> Value) throws -> Value {
+  func withNodeNamespace<Value>(_ body: () throws -> Value) throws -> Value {
     guard let namespace else { return try body() }
-    return try Namespaces.within(network: namespace) { Result(catching: body) }.get()
+    return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
   }
 
   /// Skips the checks that depend on a failed one, so that a round stays short.
-  func run(from pods: ProbePods, peers selected: [String]) -> Outcome {
-    var outcome = Outcome(ingressPorts: IngressServer.ports())
+  func run(from pods: NetworkCheckPods, peers selected: [String]) -> Outcome {
+    var outcome = Outcome(ingressPorts: IngressServer.lastStartedPorts())
     @discardableResult
     func check<Value>(_ check: NetworkChecks.Check, _ body: () throws -> Value) -> Value? {
       do {
@@ -98,26 +98,26 @@ struct NetworkRound: Sendable {
       }
     }
     let localPod = pods.server.addresses[0]
-    check(.podToPod) { try ProbePods.request(localPod, from: pods.client) }
-    check(.hostToPod) { try ProbePods.request(localPod, from: nil) }
-    check(.dns) { try pods.client.query(apiService.address.reverseName, at: nameServer) }
+    check(.podToPod) { try NetworkCheckPods.requestIngressPorts(localPod, from: pods.client) }
+    check(.hostToPod) { try NetworkCheckPods.requestIngressPorts(localPod, from: nil) }
+    check(.dns) { try pods.client.sendDNSQuery(apiService.address.reverseName, at: nameServer) }
     check(.service) { try pods.client.connect(to: apiService) }
     checkIngress(of: node, at: address, ports: outcome.ingressPorts)
     for name in selected {
       guard let peer = peers[name],
         let ports = check(
-          .podToPeer(name), { try ProbePods.request(peer.testPod, from: pods.client) })
+          .podToPeer(name), { try NetworkCheckPods.requestIngressPorts(peer.testPod, from: pods.client) })
       else { continue }
-      check(.hostToPeer(name)) { try ProbePods.request(peer.testPod, from: nil) }
+      check(.hostToPeer(name)) { try NetworkCheckPods.requestIngressPorts(peer.testPod, from: nil) }
       checkIngress(of: name, at: peer.address, ports: ports ?? [])
     }
     return outcome
   }
 }
 
-extension NetworkRound.Peer {
+extension NetworkTestRound.Peer {
   fileprivate init(_ address: IPAddress, pods: IPRange) {
-    self.init(address: address, testPod: ProbePods.serverAddress(in: pods))
+    self.init(address: address, testPod: NetworkCheckPods.serverAddress(in: pods))
   }
 }
 

@@ -7,7 +7,7 @@ extension Command {
   public static let status = Command(
     "status", summary: "Check the health of the cluster, and show how to fix problems."
   ) {
-    var flags = FlagSet.ofCluster("keelson status")
+    var flags = FlagSet.forClusterCommand("keelson status")
     flags.declare("local", .boolean, help: "check only this host; skip other hosts and backups")
     flags.declare(
       "output", letter: "o", .text, default: "text", help: "output format: text, json or prometheus"
@@ -17,7 +17,7 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       let format = values.text("output")
       guard ["text", "json", "prometheus"].contains(format) else {
-        throw BadFlag("--output: expected text, json or prometheus")
+        throw InvalidFlagError("--output: expected text, json or prometheus")
       }
       let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
         .observe(localOnly: values.boolean("local"))

@@ -10,7 +10,7 @@ import StoreClient
 /// The store's keys about this host. All fields are empty if no member serves reads.
 struct StoredHostState: Sendable {
   var records: ClusterRecords?
-  var elections: Elections?
+  var elections: LeaderElections?
   /// The rows of the elected sidecars, if only the store runs and the elections could be read.
   var sidecars: [[String]]?
   /// The keys below `/nodes/NAME/`, by node name.
@@ -22,11 +22,11 @@ struct StoredHostState: Sendable {
     }
     let plan = access.plan
     async let elections =
-      plan.components.isEmpty ? nil : try? Elections.read(client, on: plan.membership?.host)
+      plan.components.isEmpty ? nil : try? LeaderElections.read(client, on: plan.membership?.host)
     let nodes =
-      try SidecarPlan(store: plan, directory: access.directory).read()?.nodes ?? plan.nodes
+      try SidecarPlan(store: plan, directory: access.directory).readPlan()?.nodes ?? plan.nodes
     let entries = try await nodes.concurrentMap { node in
-      try? await client.range(RangeRequest(prefix: NodeKeys(node: node).prefix)).kvs
+      try? await client.range(RangeRequest(prefix: NodeStoreKeys(node: node).prefix)).kvs
     }
     var state = StoredHostState(records: records, elections: await elections)
     for (node, entries) in zip(nodes, entries) { state.nodes[node] = entries }
@@ -43,7 +43,7 @@ extension StoreAccess {
   /// Reads the cluster's records from any member, without waiting for the timeout of a failed one.
   /// Returns the first result with a client of that member, which the caller must close.
   func firstServingMember() async throws -> (client: StoreClient, records: ClusterRecords)? {
-    let urls = plan.roles.isServer ? plan.endpoints : plan.nodeEndpoints(from: .loopback)
+    let urls = plan.roles.isServer ? plan.endpoints : plan.storeEndpointsForNodes(from: .loopback)
     // Unusable certificates are reported by the certificate check.
     let clients = urls.compactMap { try? client([$0], timeout: ClusterStatus.timeout) }
     let first = await withTaskGroup(of: (index: Int, records: ClusterRecords)?.self) { group in
@@ -67,7 +67,7 @@ extension StoreAccess {
 extension NodeHealth {
   /// Reads the node's heartbeat and its agent's report from `entries`.
   init(_ name: String, entries: [KeyValue]) {
-    let keys = NodeKeys(node: name)
+    let keys = NodeStoreKeys(node: name)
     self.init(name: name, hasHeartbeat: entries.contains { $0.key == keys.heartbeat })
     let report = entries.first { $0.key == keys.actualNode }.flatMap {
       try? JSONValue(parsing: $0.value)
@@ -81,7 +81,7 @@ extension NodeHealth {
         report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
       {
         containerFailure = condition["message"]?.string
-      } else if hasHeartbeat, Pressure(rawValue: type) != nil, condition["status"] == "True" {
+      } else if hasHeartbeat, PressureCondition(rawValue: type) != nil, condition["status"] == "True" {
         pressures.append(type)
       }
     }

@@ -14,7 +14,7 @@ struct SupervisorHeartbeat {
   private var now: Int64 { Machine.now().nanoseconds / 1_000_000_000 }
 
   /// Writes in place and without a sync, so that a full or slow disk causes no delay.
-  func record() {
+  func write() {
     do throws(Errno) {
       try Files.open(path, [.write, .create]).write(Bytes("\(Machine.processID) \(now) "), at: 0)
     } catch {

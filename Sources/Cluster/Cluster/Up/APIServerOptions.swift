@@ -18,9 +18,9 @@ enum APIServerOptions {
 
   /// Returns the flags in the API server's format, or nil if none is given. They are validated now,
   /// because a server that rejects them would crash-loop.
-  static func flags(_ values: FlagValues) throws -> [String]? {
+  static func parseFlags(_ values: FlagValues) throws -> [String]? {
     guard values.isGiven("apiserver-flag") else { return nil }
-    return try validated(try values.repeated("apiserver-flag").filter { !$0.isEmpty }.map(flag))
+    return try validated(try values.repeatedValues("apiserver-flag").filter { !$0.isEmpty }.map(normalizedFlag))
   }
 
   static func validated(_ flags: [String]) throws -> [String] {
@@ -28,26 +28,26 @@ enum APIServerOptions {
       let parsed = try FlagSet.ofAPIServer.parse(flags)
       let setFlags = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
       if let name = setFlags.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
-        throw BadFlag("--\(name) is managed by keelson up and cannot be overridden")
+        throw InvalidFlagError("--\(name) is managed by keelson up and cannot be overridden")
       }
       guard LogLevel(name: parsed.text("log-level")) != nil else {
-        throw BadFlag("--log-level: expected debug, info, warn or error")
+        throw InvalidFlagError("--log-level: expected debug, info, warn or error")
       }
-      _ = try (APIServerFlags(parsed).core(), AccessFlags(parsed).auditFile(), parsed.tlsPolicy())
+      _ = try (APIServerFlags(parsed).coreConfiguration(), APIAccessFlags(parsed).auditFile(), parsed.tlsPolicy())
       _ = try HistoryFlags(parsed).settings()
     } catch {
-      throw BadFlag("--apiserver-flag: \((error as? BadFlag)?.message ?? "\(error)")")
+      throw InvalidFlagError("--apiserver-flag: \((error as? InvalidFlagError)?.message ?? "\(error)")")
     }
     return flags
   }
 
   /// Normalizes a flag. A relative path is made absolute, because servers have a different working
   /// directory than `up`.
-  private static func flag(_ text: String) throws -> String {
+  private static func normalizedFlag(_ text: String) throws -> String {
     let parts = text.drop { $0 == "-" }.split(
       byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else {
-      throw BadFlag("--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
+      throw InvalidFlagError("--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
     }
     let isRelative =
       paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])

@@ -7,18 +7,18 @@ import NodeAgentCore
 import NodeNetworkCore
 
 /// The command lines of a cluster's processes.
-struct ClusterCommands {
+struct ClusterCommandLines {
   private let plan: ClusterPlan
   private let directory: ClusterDirectory
   private let network: ClusterNetwork?
   private let executable: String
 
-  private typealias Site = ClusterNetwork.Site
+  private typealias Site = ClusterNetwork.NamespaceSite
 
   /// The program that starts a process in a node's network namespace. It is part of the command
   /// line, so that supervisors of any version, and users who copy the line, use the right
   /// namespace.
-  static let nsenter = Process.find(
+  static let nsenter = Process.findExecutable(
     "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
 
   /// `program` is the executable that the processes run. Nil means this executable.
@@ -31,20 +31,20 @@ struct ClusterCommands {
 
   /// All processes, in start order.
   var table: ProcessTable {
-    var rows = plan.members.map { row($0.name, ["store", "serve"] + storeFlags($0)) }
+    var rows = plan.members.map { processRow($0.name, ["store", "serve"] + storeFlags($0)) }
     let controlPlane =
-      plan.apiServers.map { row($0.name, ["apiserver"] + serverFlags($0)) }
-      + plan.components.map { row($0.name, [$0.role.rawValue] + componentFlags($0)) }
+      plan.apiServers.map { processRow($0.name, ["apiserver"] + serverFlags($0)) }
+      + plan.components.map { processRow($0.name, [$0.role.rawValue] + componentFlags($0)) }
     rows += controlPlane.map {
       .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
     }
     if plan.membership != nil {
-      rows.append(row(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
+      rows.append(processRow(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
     }
     if let network {
       for site in network.sites {
-        rows.append(row(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
-        rows.append(row(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
+        rows.append(processRow(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
+        rows.append(processRow(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
       }
     }
     for (index, node) in plan.nodes.enumerated() {
@@ -53,7 +53,7 @@ struct ClusterCommands {
       let commonFlags =
         ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
-      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
+      rows.append(processRow(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
     }
     rows += AddOnProcesses(plan: plan, directory: directory).desired.map {
       .init(name: $0.name, arguments: [executable] + $0.arguments, isAddOn: true)
@@ -61,11 +61,11 @@ struct ClusterCommands {
     return ProcessTable(rows: rows, program: executable)
   }
 
-  private func row(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
+  private func processRow(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
   {
     let namespacePrefix =
       site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
-    let command = [executable] + UnprivilegedStart.requested(for: arguments, in: directory)
+    let command = [executable] + UnprivilegedStart.addingUnprivilegedFlag(for: arguments, in: directory)
     return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
   }
 
@@ -84,11 +84,11 @@ struct ClusterCommands {
   /// The address at which pods and additional nodes reach this host.
   private var routableHost: IPv4Address { plan.routableAddress(in: directory) ?? .loopback }
 
-  private func host(seenFrom site: Site?) -> IPv4Address {
+  private func reachableHostAddress(seenFrom site: Site?) -> IPv4Address {
     site?.namespace == nil ? .loopback : routableHost
   }
 
-  private func apiServers(at host: IPv4Address) -> String {
+  private func apiServerList(at host: IPv4Address) -> String {
     plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
   }
 
@@ -96,7 +96,7 @@ struct ClusterCommands {
   /// failed host. Every controller manager must list the same servers in the same order.
   private var apiServersForPods: String {
     if let address = plan.membership?.apiAddress { return "\(address):\(HostMembership.apiPort)" }
-    guard plan.membership != nil else { return apiServers(at: routableHost) }
+    guard plan.membership != nil else { return apiServerList(at: routableHost) }
     return plan.apiEndpoints(from: routableHost).sorted().map(\.description).joined(separator: ",")
   }
 
@@ -114,20 +114,20 @@ struct ClusterCommands {
   }
 
   /// Returns the store client flags of a control plane component.
-  private func clientFlags(_ name: String) -> [String] {
+  private func storeClientFlags(_ name: String) -> [String] {
     // A static pod cannot hand over its sockets, so its manifest must not change when other hosts
     // do.
     let usesLocalMembersOnly = plan.hasStaticPods && !plan.members.isEmpty
     let endpoints = usesLocalMembersOnly ? plan.members.map(\.clientURL) : plan.endpoints
-    return storeAccess(at: endpoints, as: "clients/\(name)", through: .storeClients)
+    return storeAccessFlags(at: endpoints, as: "clients/\(name)", through: .storeClients)
       + (usesLocalMembersOnly ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
   }
 
   /// Returns the store client flags of a node's agent, proxy or DNS server.
-  private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
-    let leaf = LeafCertificateSpec.storeClient(ofNode: node, in: plan)
-    let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
-    return storeAccess(at: endpoints, as: leaf.name, through: leaf.domain)
+  private func storeClientFlags(ofNode node: String, at site: Site?) -> [String] {
+    let leaf = LeafCertificateSpec.storeClientSpec(ofNode: node, in: plan)
+    let endpoints = plan.storeEndpointsForNodes(from: reachableHostAddress(seenFrom: site))
+    return storeAccessFlags(at: endpoints, as: leaf.name, through: leaf.domain)
       + keepaliveFlags(time: "3s", timeout: "2s")
   }
 
@@ -138,12 +138,12 @@ struct ClusterCommands {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
 
-  private func storeAccess(at endpoints: [String], as leaf: String, through domain: TrustDomain)
+  private func storeAccessFlags(at endpoints: [String], as leaf: String, through domain: TrustDomain)
     -> [String]
   {
     [
       "--endpoints", endpoints.joined(separator: ","), "--cacert", caBundlePath(domain),
-      "--cert", directory.certificate(leaf), "--key", directory.key(leaf),
+      "--cert", directory.certificateFile(leaf), "--key", directory.privateKeyFile(leaf),
     ]
   }
 
@@ -151,22 +151,22 @@ struct ClusterCommands {
 
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
     let certificate = "members/\(member.name)"
-    let keys = directory.key("store-encryption")
+    let keys = directory.privateKeyFile("store-encryption")
     var storage = Files.exists(keys) ? ["--encryption-key-file", keys] : []
     if plan.storeQuotaBytes > 0 { storage += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
     return [
-      "--name", member.name, "--data-dir", directory.data(of: member.name),
+      "--name", member.name, "--data-dir", directory.dataPath(of: member.name),
       "--listen-client-urls", listenAddresses.map(member.clientURL(at:)).joined(separator: ","),
     ] + peerFlags(member) + [
       // kube-apiserver's --etcd-compaction-interval.
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
       // Progress notifications let an idle informer resume after a compaction.
       "--watch-progress-notify-interval", "1m",
-      "--cert-file", directory.certificate("\(certificate)-server"),
-      "--key-file", directory.key("\(certificate)-server"),
+      "--cert-file", directory.certificateFile("\(certificate)-server"),
+      "--key-file", directory.privateKeyFile("\(certificate)-server"),
       "--trusted-ca-file", caBundlePath(.storeClients), "--client-cert-auth",
-      "--peer-cert-file", directory.certificate("\(certificate)-peer"),
-      "--peer-key-file", directory.key("\(certificate)-peer"),
+      "--peer-cert-file", directory.certificateFile("\(certificate)-peer"),
+      "--peer-key-file", directory.privateKeyFile("\(certificate)-peer"),
       "--peer-trusted-ca-file", caBundlePath(.storePeers), "--peer-client-cert-auth",
       "--certificate-roles", directory.rolesFile,
     ] + storage + (plan.hasNodePorts ? nodePortFlags(member) : [])
@@ -201,8 +201,8 @@ struct ClusterCommands {
   private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
     [
       "--listen-node-urls", listenAddresses.map(member.nodeURL(at:)).joined(separator: ","),
-      "--node-cert-file", directory.certificate("members/\(member.name)-nodes"),
-      "--node-key-file", directory.key("members/\(member.name)-nodes"),
+      "--node-cert-file", directory.certificateFile("members/\(member.name)-nodes"),
+      "--node-key-file", directory.privateKeyFile("members/\(member.name)-nodes"),
       "--node-trusted-ca-file", caBundlePath(.storeNodes),
     ]
   }
@@ -210,19 +210,19 @@ struct ClusterCommands {
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
     // The API virtual IP may move to this host at any time.
     let addresses = plan.membership == nil ? listenAddresses.map(\.description) : ["0.0.0.0"]
-    return clientFlags(server.name) + [
+    return storeClientFlags(server.name) + [
       "--bind-address", addresses.joined(separator: ","),
       "--secure-port", "\(server.port)",
-      "--tls-cert-file", directory.certificate("api/\(server.name)"),
-      "--tls-private-key-file", directory.key("api/\(server.name)"),
+      "--tls-cert-file", directory.certificateFile("api/\(server.name)"),
+      "--tls-private-key-file", directory.privateKeyFile("api/\(server.name)"),
       "--client-ca-file", caBundlePath(.api),
-      "--service-account-key-file", directory.publicKey(PKIDirectory.serviceAccounts),
-      "--service-account-signing-key-file", directory.key(PKIDirectory.serviceAccounts),
-      "--kubelet-client-certificate", directory.certificate("agents/kube-apiserver"),
-      "--kubelet-client-key", directory.key("agents/kube-apiserver"),
+      "--service-account-key-file", directory.publicKeyFile(PKIDirectory.serviceAccounts),
+      "--service-account-signing-key-file", directory.privateKeyFile(PKIDirectory.serviceAccounts),
+      "--kubelet-client-certificate", directory.certificateFile("agents/kube-apiserver"),
+      "--kubelet-client-key", directory.privateKeyFile("agents/kube-apiserver"),
       "--kubelet-certificate-authority", caBundlePath(.agents),
-      "--proxy-client-cert-file", directory.certificate(LeafCertificateSpec.frontProxyFile),
-      "--proxy-client-key-file", directory.key(LeafCertificateSpec.frontProxyFile),
+      "--proxy-client-cert-file", directory.certificateFile(LeafCertificateSpec.frontProxyFile),
+      "--proxy-client-key-file", directory.privateKeyFile(LeafCertificateSpec.frontProxyFile),
       "--cluster-dir", directory.path,
     ] + historyFlags(server) + plan.apiServerFlags
   }
@@ -231,17 +231,17 @@ struct ClusterCommands {
     let directoryFlags = ["--history-dir", "\(directory.history)/\(server.name)"]
     guard plan.membership != nil || plan.apiServers.count > 1 else { return directoryFlags }
     // The list includes this server, so that the flags stay the same when hosts join.
-    return directoryFlags + ["--history-peers", apiServers(at: .loopback)]
-      + apiCredentials(of: "api/kubernetes-admin")
+    return directoryFlags + ["--history-peers", apiServerList(at: .loopback)]
+      + apiCredentialFlags(of: "api/kubernetes-admin")
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
     // A standby on the leader's host fails with that host, and the supervisor restarts a leader
     // that exits. A second cache of all objects would add little.
     let flags =
-      clientFlags(component.name) + [
+      storeClientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
-        "--lease-file", directory.lease(of: component.name),
+        "--lease-file", directory.leaseFile(of: component.name),
       ] + (plan.membership.map { ["--host", $0.host.name] } ?? ["--cold-standby"])
     switch component.role {
     case .controllerManager:
@@ -253,23 +253,23 @@ struct ClusterCommands {
         "--requestheader-client-ca-file", caBundlePath(.agents),
         "--requestheader-allowed-names", LeafCertificateSpec.frontProxyName,
         "--api-servers", apiServersForPods,
-        "--service-account-private-key-file", directory.key(PKIDirectory.serviceAccounts),
-      ] + apiAccess(as: "api/controller-manager") + signingFlags
+        "--service-account-private-key-file", directory.privateKeyFile(PKIDirectory.serviceAccounts),
+      ] + apiAccessFlags(as: "api/controller-manager") + signingFlags
         + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:
-      return flags + apiAccess(as: "api/scheduler")
+      return flags + apiAccessFlags(as: "api/scheduler")
         + (Files.exists(directory.schedulerFile) ? ["--config", directory.schedulerFile] : [])
     }
   }
 
-  private func apiAccess(as leaf: String) -> [String] {
-    ["--master", apiServers(at: .loopback)] + apiCredentials(of: leaf)
+  private func apiAccessFlags(as leaf: String) -> [String] {
+    ["--master", apiServerList(at: .loopback)] + apiCredentialFlags(of: leaf)
   }
 
-  private func apiCredentials(of leaf: String) -> [String] {
+  private func apiCredentialFlags(of leaf: String) -> [String] {
     [
       "--api-cacert", caBundlePath(.api),
-      "--api-cert", directory.certificate(leaf), "--api-key", directory.key(leaf),
+      "--api-cert", directory.certificateFile(leaf), "--api-key", directory.privateKeyFile(leaf),
     ]
   }
 
@@ -279,9 +279,9 @@ struct ClusterCommands {
     guard !plan.hasSingleCA else { return [] }
     return [
       "--cluster-signing-cert-file", caBundlePath(.api),
-      "--cluster-signing-key-file", directory.key(TrustDomain.api.caName),
+      "--cluster-signing-key-file", directory.privateKeyFile(TrustDomain.api.caName),
       "--cluster-signing-kubelet-serving-cert-file", caBundlePath(.agents),
-      "--cluster-signing-kubelet-serving-key-file", directory.key(TrustDomain.agents.caName),
+      "--cluster-signing-kubelet-serving-key-file", directory.privateKeyFile(TrustDomain.agents.caName),
     ]
   }
 
@@ -289,14 +289,14 @@ struct ClusterCommands {
 
   private func agentFlags(_ node: String, at site: Site?) -> [String] {
     var flags = [
-      "--node", node, "--dir", directory.node(node), "--address",
+      "--node", node, "--dir", directory.nodePath(node), "--address",
       (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
-      "--tls-cert-file", directory.certificate("agents/\(node)"),
-      "--tls-private-key-file", directory.key("agents/\(node)"),
+      "--tls-cert-file", directory.certificateFile("agents/\(node)"),
+      "--tls-private-key-file", directory.privateKeyFile("agents/\(node)"),
       "--client-ca-file", caBundlePath(.agents),
-      "--api-servers", apiServers(at: host(seenFrom: site)),
+      "--api-servers", apiServerList(at: reachableHostAddress(seenFrom: site)),
       "--api-cacert", caBundlePath(.api),
-      "--api-cert", directory.certificate("api/\(node)"), "--api-key", directory.key("api/\(node)"),
+      "--api-cert", directory.certificateFile("api/\(node)"), "--api-key", directory.privateKeyFile("api/\(node)"),
       "--image-dir", directory.images, "--registries", directory.registriesFile,
     ]
     if plan.membership != nil {
@@ -305,7 +305,7 @@ struct ClusterCommands {
       // The first node at an address has the default port, unless another cluster uses it.
       flags += ["--port", "0"]
     }
-    flags += clientFlags(ofNode: node, at: site)
+    flags += storeClientFlags(ofNode: node, at: site)
     if let membership = plan.membership, let address = membership.externalAddress {
       flags += ["--node-external-ip", address?.description ?? "none"]
     }
@@ -327,8 +327,8 @@ struct ClusterCommands {
   private func proxyFlags(_ site: Site) -> [String] {
     siteFlags(site) + [
       "--node", site.nodes[0],
-      "--data-dir", directory.node(site.nodes[0]) + "/proxy",
-      "--agent-dir", directory.node(site.nodes[0]),
+      "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
+      "--agent-dir", directory.nodePath(site.nodes[0]),
       "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue,
       "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
@@ -338,17 +338,17 @@ struct ClusterCommands {
   private func dnsFlags(_ site: Site) -> [String] {
     var flags = siteFlags(site)
     flags += [
-      "--data-dir", directory.node(site.nodes[0]) + "/dns",
+      "--data-dir", directory.nodePath(site.nodes[0]) + "/dns",
       "--metrics-address", "\(site.nameServer.health)",
     ]
-    flags += site.nodes.flatMap { ["--agent-dir", directory.node($0)] }
+    flags += site.nodes.flatMap { ["--agent-dir", directory.nodePath($0)] }
     flags += plan.network.stubDomains.flatMap { ["--stub-domain", $0] }
     if site.namespace != nil { flags += ["--upstream-netns", directory.hostNamespace] }
     return flags + userAgentFlags("cluster-domain") + userAgentFlags("resolv-conf")
   }
 
   private func siteFlags(_ site: Site) -> [String] {
-    clientFlags(ofNode: site.nodes[0], at: site)
+    storeClientFlags(ofNode: site.nodes[0], at: site)
       + ["--node-ip", site.addresses.commaList] + rangeFlags
   }
 

@@ -8,7 +8,7 @@ extension ClusterDirectory {
   /// directory's disk.
   private var usedMarker: String { path + ".used" }
 
-  func setUsed(_ isUsed: Bool) {
+  func setUsedMarker(_ isUsed: Bool) {
     let text = "This file keeps the keelson service from creating a new cluster in \(path).\n"
     // A user without root may not be able to write to the parent directory.
     try? isUsed ? Files.update(usedMarker, to: Bytes(text)) : Files.removeTree(usedMarker)
@@ -17,7 +17,7 @@ extension ClusterDirectory {
   /// Throws if the directory has lost its cluster. The service then waits, as a kubelet does.
   func requireClusterAtBoot() throws {
     guard !Files.exists(clusterFile) else { return }
-    try MountTable.requireMounted(path, for: "create a cluster in")
+    try MountChecks.requireMounted(path, for: "create a cluster in")
     guard Files.exists(usedMarker) else { return }
     throw CommandError(
       "\(path) no longer contains this host's cluster, and the service does not create a new one",

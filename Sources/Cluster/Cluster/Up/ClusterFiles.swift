@@ -5,21 +5,21 @@ import Linux
 
 /// Writes the files that are derived from a host's plan: the process table and the store client
 /// configuration.
-struct ClusterFiles {
+struct DerivedClusterFiles {
   let directory: ClusterDirectory
 
   /// Writes the files from the current plan on disk, because the host agent may have changed the
   /// server list. `program` is the executable that the processes run; nil means this executable.
   @discardableResult
-  func write(program: String? = nil) throws -> ProcessTable {
+  func writeAll(program: String? = nil) throws -> ProcessTable {
     try directory.withFilesLocked {
       let plan = try ClusterPlan.existing(in: directory)
       // The initial roles of a new store. An existing store's roles are updated once it runs.
       if !Files.exists(directory.rolesFile) {
-        try Files.update(directory.rolesFile, to: ClusterRoles.document)
+        try Files.update(directory.rolesFile, to: DefaultCertificateRoles.document)
       }
-      try Files.update(directory.clientFile, to: plan.clientFile(directory: directory))
-      let table = try ClusterCommands(plan, directory: directory, program: program).table
+      try Files.update(directory.clientFile, to: plan.clientFileContents(directory: directory))
+      let table = try ClusterCommandLines(plan, directory: directory, program: program).table
       try write(table, of: plan)
       return table
     }
@@ -30,12 +30,12 @@ struct ClusterFiles {
   func write(_ table: ProcessTable, of plan: ClusterPlan) throws {
     try Files.replace(directory.processesFile, with: table.encoded)
     for row in table.rows where row.isPod {
-      let path = "\(directory.node(plan.nodes[0]))/manifests/\(row.name).yaml"
-      try Files.update(path, to: Bytes(manifest(of: row).yaml))
+      let path = "\(directory.nodePath(plan.nodes[0]))/manifests/\(row.name).yaml"
+      try Files.update(path, to: Bytes(staticPodManifest(of: row).yaml))
     }
   }
 
-  func table(at path: String? = nil) throws -> ProcessTable {
+  func readProcessTable(at path: String? = nil) throws -> ProcessTable {
     let path = path ?? directory.processesFile
     do {
       return try ProcessTable(decoding: try Files.read(path))
@@ -45,7 +45,7 @@ struct ClusterFiles {
   }
 
   /// Returns the static pod of a row. It runs as a host process, so it needs no image.
-  private func manifest(of row: ProcessTable.Row) -> JSONValue {
+  private func staticPodManifest(of row: ProcessTable.Row) -> JSONValue {
     let command =
       [row.arguments[0], Command.recordPID.name, directory.pidFile(of: row.name)] + row.arguments
     let container: JSONValue = [

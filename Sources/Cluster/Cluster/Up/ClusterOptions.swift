@@ -11,7 +11,7 @@ struct ClusterOptions {
   private(set) var nodes: Int?
   let apiServers: Int?
   let runtime: RuntimeClass?
-  let ranges: RangeOptions
+  let ranges: AddressRangeOptions
   let agentFlags: [String]?
   let apiServerFlags: [String]?
   let controllerFlags: [String: String]
@@ -106,14 +106,14 @@ struct ClusterOptions {
   }
 
   init(_ values: FlagValues) throws {
-    func number(_ name: String) -> Int? { values.isGiven(name) ? Int(values.integer(name)) : nil }
-    nodes = number("nodes")
-    apiServers = number("api-servers")
+    func integerIfGiven(_ name: String) -> Int? { values.isGiven(name) ? Int(values.integer(name)) : nil }
+    nodes = integerIfGiven("nodes")
+    apiServers = integerIfGiven("api-servers")
     runtime = try values.runtime()
-    ranges = try RangeOptions(values)
+    ranges = try AddressRangeOptions(values)
     agentFlags =
-      values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
-    apiServerFlags = try APIServerOptions.flags(values)
+      values.isGiven("agent-flag") ? try Self.validatedAgentFlags(values.repeatedValues("agent-flag")) : nil
+    apiServerFlags = try APIServerOptions.parseFlags(values)
     controllerFlags = try AutoscalerFlags.explicitValues(values).merging(
       BalancerFlags.explicitValues(values)
     ) { $1 }
@@ -124,59 +124,59 @@ struct ClusterOptions {
     hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil
     clusterWideFlag = Self.clusterWideFlags.first(where: values.isGiven)
     if hasSingleCA == false, values.text("pki") != "separate" {
-      throw BadFlag("--pki: expected \"separate\" or \"simple\"")
+      throw InvalidFlagError("--pki: expected \"separate\" or \"simple\"")
     }
     externalAddress = try values.externalAddress()
-    apiNames = values.isGiven("tls-san") ? values.list("tls-san") : nil
-    if let invalid = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
-      throw BadFlag("--tls-san: \"\(invalid)\" is not a valid hostname or IPv4 address")
+    apiNames = values.isGiven("tls-san") ? values.listValue("tls-san") : nil
+    if let invalid = apiNames?.first(where: { !NodeStoreKeys.isValidNodeName($0) }) {
+      throw InvalidFlagError("--tls-san: \"\(invalid)\" is not a valid hostname or IPv4 address")
     }
     if hasStaticPods == true, nodes == 0 {
-      throw BadFlag("--static-pods requires at least one node and cannot be used with --nodes 0")
+      throw InvalidFlagError("--static-pods requires at least one node and cannot be used with --nodes 0")
     }
     try readStoreFlags(values)
     if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {
-      throw BadFlag("--nodes: must be between 0 and \(ClusterPlan.nodesMax)")
+      throw InvalidFlagError("--nodes: must be between 0 and \(ClusterPlan.nodesMax)")
     }
     if let apiServers, !(1...ClusterAPIServer.countMax).contains(apiServers) {
-      throw BadFlag("--api-servers: must be between 1 and \(ClusterAPIServer.countMax)")
+      throw InvalidFlagError("--api-servers: must be between 1 and \(ClusterAPIServer.countMax)")
     }
     if values.isGiven("demo"), values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
   }
 
   /// Returns the options of `keelson store up`.
-  static func ofStore(_ values: FlagValues) throws -> ClusterOptions {
-    var options = try none()
+  static func forStoreUp(_ values: FlagValues) throws -> ClusterOptions {
+    var options = try empty()
     options.isStoreOnly = true
     try options.readStoreFlags(values)
     return options
   }
 
-  private mutating func readStoreFlags(_ values: FlagValues) throws(BadFlag) {
+  private mutating func readStoreFlags(_ values: FlagValues) throws(InvalidFlagError) {
     if values.isGiven("members") { members = Int(values.integer("members")) }
     if let members, ![1, 3, 5].contains(members) {
-      throw BadFlag("--members: must be 1, 3 or 5; an even number adds no fault tolerance")
+      throw InvalidFlagError("--members: must be 1, 3 or 5; an even number adds no fault tolerance")
     }
-    storeQuotaBytes = try Self.quota(values)
+    storeQuotaBytes = try Self.quotaBytes(values)
   }
 
-  static func quota(_ values: FlagValues) throws(BadFlag) -> Int64? {
+  static func quotaBytes(_ values: FlagValues) throws(InvalidFlagError) -> Int64? {
     guard values.isGiven("quota-backend-bytes") else { return nil }
     guard values.integer("quota-backend-bytes") >= 4 << 20 else {
-      throw BadFlag("--quota-backend-bytes: must be at least 4194304 (4 MiB)")
+      throw InvalidFlagError("--quota-backend-bytes: must be at least 4194304 (4 MiB)")
     }
     return values.integer("quota-backend-bytes")
   }
 
   /// Returns options that change nothing.
-  static func none() throws -> ClusterOptions {
+  static func empty() throws -> ClusterOptions {
     var flags = FlagSet(command: "")
     declare(in: &flags)
     return try ClusterOptions(try flags.parse([]))
   }
 
   /// Applies all options except the process counts and the network options.
-  func apply(to plan: inout ClusterPlan) throws(BadFlag) {
+  func apply(to plan: inout ClusterPlan) throws(InvalidFlagError) {
     if let runtime { plan.nodeSettings.runtime = runtime }
     try ranges.apply(to: &plan)
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
@@ -191,21 +191,21 @@ struct ClusterOptions {
   }
 
   /// Validates the flags now, because a node agent that rejects them would restart in a loop.
-  static func agentFlags(_ texts: [String]) throws -> [String] {
+  static func validatedAgentFlags(_ texts: [String]) throws -> [String] {
     let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
     guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
-      throw BadFlag("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
+      throw InvalidFlagError("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
     }
     let agent: AgentFlags
     do throws(FlagError) {
       agent = AgentFlags(values: try AgentFlags.declared.parse(flags))
     } catch {
-      throw BadFlag("--agent-flag: \(error)")
+      throw InvalidFlagError("--agent-flag: \(error)")
     }
     if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
-      throw BadFlag("--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
+      throw InvalidFlagError("--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
     }
-    _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
+    _ = try (agent.backoff(), agent.networkSettings(), agent.eviction(), agent.leaseSeconds())
     _ = try agent.credentialProviders()
     _ = try agent.values.isOn("host-processes")
     _ = try (agent.podLogsDirectory(), agent.logRotation())

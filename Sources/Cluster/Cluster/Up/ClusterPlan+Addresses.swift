@@ -19,7 +19,7 @@ extension ClusterPlan {
   }
 
   /// Lists the members' URLs for a node that reaches this host at `local`.
-  func nodeEndpoints(from local: IPv4Address) -> [String] {
+  func storeEndpointsForNodes(from local: IPv4Address) -> [String] {
     members.map { $0.nodeURL(at: local) }
       + otherServers(with: .store).map {
         Member(of: $0, hasNodePort: hasNodePorts).nodeURL(at: $0.address)

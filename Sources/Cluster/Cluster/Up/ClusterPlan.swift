@@ -61,21 +61,21 @@ public struct ClusterPlan: Hashable, Sendable {
 
     /// The port in `nodeURL(at:)`.
     func portForNodes(at host: IPv4Address) -> UInt16 {
-      Self.port(nodePort ?? clientPort, at: host)
+      Self.effectivePort(nodePort ?? clientPort, at: host)
     }
 
     /// The ports on which the member listens at an address.
     func ports(at host: IPv4Address) -> [UInt16] {
-      [clientPort, peerPort, nodePort].compactMap { $0 }.map { Self.port($0, at: host) }
+      [clientPort, peerPort, nodePort].compactMap { $0 }.map { Self.effectivePort($0, at: host) }
     }
 
     private static func url(_ host: IPv4Address, _ number: UInt16) -> String {
-      "https://\(host):\(port(number, at: host))"
+      "https://\(host):\(effectivePort(number, at: host))"
     }
 
     /// Returns the port to use at an address. On non-loopback addresses, a Service's node port
     /// could intercept the member's traffic, so the member listens below the node port range.
-    private static func port(_ number: UInt16, at host: IPv4Address) -> UInt16 {
+    private static func effectivePort(_ number: UInt16, at host: IPv4Address) -> UInt16 {
       !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(number)) ? number - 3000 : number
     }
 
@@ -122,14 +122,14 @@ public struct ClusterPlan: Hashable, Sendable {
   var hasCAKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
 
   /// Removes every process except the members, and records them in `inactive`.
-  mutating func reduceToStore() {
+  mutating func reduceToStoreOnly() {
     guard !isStoreOnly else { return }
     inactive = InactiveProcesses(nodes: nodes, apiServers: apiServers)
     (nodes, components, apiServers) = ([], [], [])
     network.isOn = false
   }
 
-  mutating func activateAll() {
+  mutating func activateAllProcesses() {
     guard let inactive else { return }
     (nodes, apiServers) = (inactive.nodes, inactive.apiServers)
     self.inactive = nil
@@ -188,36 +188,36 @@ public struct ClusterPlan: Hashable, Sendable {
       throw .invalid(field: "format")
     }
     try self.init(settings: value)
-    members = try Self.list("members", in: value, Member.decode)
-    components = try Self.list("components", in: value, ClusterComponent.decode)
-    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.decode)
-    nodes = try Self.list("nodes", in: value) { $0.string }
-    membership = try Self.field("membership", in: value, HostMembership.init)
+    members = try Self.decodeList("members", in: value, Member.decode)
+    components = try Self.decodeList("components", in: value, ClusterComponent.decode)
+    apiServers = try Self.decodeList("apiServers", in: value, ClusterAPIServer.decode)
+    nodes = try Self.decodeList("nodes", in: value) { $0.string }
+    membership = try Self.decodeField("membership", in: value, HostMembership.init)
     sharesDirectory = value["sharesFolder"]?.bool == true
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
     else { throw .invalid(field: "nodes") }
-    if value["storeOnly"] == true, membership == nil { reduceToStore() }
+    if value["storeOnly"] == true, membership == nil { reduceToStoreOnly() }
   }
 
   /// Creates a plan without processes from the format of `settings`.
   init(settings value: JSONValue) throws(ClusterFileError) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
-    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
-    network = try Self.field("network", in: value, NetworkPlan.init) ?? network
+    nodeSettings = try Self.decodeField("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
+    network = try Self.decodeField("network", in: value, NetworkPlan.init) ?? network
     certificateValidity =
-      try Self.field("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
+      try Self.decodeField("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
     hasSingleCA = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
-    apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
+    apiServerFlags = try Self.decodeList("apiServerFlags", in: value) { $0.string }
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
     controllerFlags = value["controllerFlags"].flatMap([String: String].decode) ?? [:]
   }
 
   /// Returns nil for a field that an earlier version did not write.
-  private static func field<Value>(
+  private static func decodeField<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
   ) throws(ClusterFileError) -> Value? {
     guard let stored = value[name] else { return nil }
@@ -225,7 +225,7 @@ public struct ClusterPlan: Hashable, Sendable {
     return decoded
   }
 
-  private static func list<Value>(
+  private static func decodeList<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
   ) throws(ClusterFileError) -> [Value] {
     let stored = value[name]?.array ?? []

@@ -6,7 +6,7 @@ import NodeAgent
 import NodeAgentCore
 
 /// The step that derives a cluster's plan from the earlier plan, the options and the host.
-struct ClusterPlanning {
+struct ClusterPlanner {
   let directory: ClusterDirectory
   let options: ClusterOptions
   let steps: StepPrinter
@@ -14,7 +14,7 @@ struct ClusterPlanning {
   private static let defaultMemberCount = 3
 
   /// Computes the plan, saves it in `cluster.json`, sets up its network, and returns it.
-  func plan(from earlier: ClusterPlan?) throws -> ClusterPlan {
+  func preparePlan(from earlier: ClusterPlan?) throws -> ClusterPlan {
     if let earlier {
       try validateOptions(against: earlier)
       try checkPorts(of: earlier)
@@ -27,7 +27,7 @@ struct ClusterPlanning {
     }
     var plan = try earlier ?? newStorePlan()
     if options.isStoreOnly { return try recordStorePlan(plan, replacing: earlier) }
-    try activateAll(in: &plan)
+    try activateAllProcesses(in: &plan)
     try options.apply(to: &plan)
     if plan.membership == nil {
       if let nodes = options.nodes { plan.grow(toNodes: nodes) }
@@ -37,13 +37,13 @@ struct ClusterPlanning {
     }
     if plan.roles.contains(.node) { printRuntime(plan.nodeSettings.runtime) }
     var recorded = earlier
-    let network = NetworkPlanning(
+    let network = NetworkPlanner(
       directory: directory, options: options, earlier: earlier, steps: steps)
     try network.setUp(&plan) { plan in
       if plan != recorded { try Files.replace(directory.clusterFile, with: plan.encoded) }
       recorded = plan
     }
-    steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
+    steps.printStep("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
     return plan
   }
 
@@ -58,18 +58,18 @@ struct ClusterPlanning {
         advice: "run 'keelson up' to start the cluster; for a separate store, choose another --dir")
     }
     var plan = base
-    plan.reduceToStore()
+    plan.reduceToStoreOnly()
     try options.apply(to: &plan)
     try addNodePorts(to: &plan)
     if plan != earlier { try Files.replace(directory.clusterFile, with: plan.encoded) }
-    steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
+    steps.printStep("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
     return plan
   }
 
   /// Whether no process, pod or network of the cluster is left on the host.
   private func isStopped(_ plan: ClusterPlan) throws -> Bool {
     let processes = try ClusterProcesses(directory: directory)
-    let rows = try ClusterCommands(plan, directory: directory).table.rows
+    let rows = try ClusterCommandLines(plan, directory: directory).table.rows
     return try !processes.isSupervised()
       && rows.allSatisfy { try processes.process($0.name) == nil }
       && plan.nodes.allSatisfy { try processes.podSupervisors(of: $0).isEmpty }
@@ -77,12 +77,12 @@ struct ClusterPlanning {
   }
 
   /// Expands a store-only plan to a full cluster, with the same members and data.
-  private func activateAll(in plan: inout ClusterPlan) throws {
+  private func activateAllProcesses(in plan: inout ClusterPlan) throws {
     guard plan.isStoreOnly else { return }
     // The cluster's own processes replace these sidecars.
-    try SidecarPlan(store: plan, directory: directory).remove(becomesCluster: true, steps: steps)
+    try SidecarPlan(store: plan, directory: directory).tearDown(becomesCluster: true, steps: steps)
     let isFirstUp = plan.isStandaloneStore
-    plan.activateAll()
+    plan.activateAllProcesses()
     if isFirstUp {
       plan.grow(toNodes: options.nodes ?? 1)
       plan.nodeSettings.runtime = NodeDirectory.defaultRuntime
@@ -128,7 +128,7 @@ struct ClusterPlanning {
     let processes = try ClusterProcesses(directory: directory)
     guard try !processes.isSupervised() else { return }
     var started = plan
-    if options.isStoreOnly { started.reduceToStore() }
+    if options.isStoreOnly { started.reduceToStoreOnly() }
     for (name, port) in started.listeners where try processes.process(name) == nil {
       try requireFree(port, for: name)
     }
@@ -144,7 +144,7 @@ struct ClusterPlanning {
 
   private func newStorePlan() throws -> ClusterPlan {
     var plan = ClusterPlan(
-      token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
+      token: "keelson-" + String(Machine.randomUInt64(), radix: 16), members: [], nodes: [])
     for index in 0..<(options.members ?? Self.defaultMemberCount) {
       var ports = ClusterPlan.defaultPorts(index)
       if !isFree(ports.client) || !isFree(ports.peer) { ports = try findFreePortPair(beside: plan) }
@@ -152,7 +152,7 @@ struct ClusterPlanning {
         .init(
           name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
     }
-    plan.reduceToStore()
+    plan.reduceToStoreOnly()
     plan.sharesDirectory = try !directory.foreignPaths().isEmpty
     return plan
   }
@@ -160,11 +160,11 @@ struct ClusterPlanning {
   private func printRuntime(_ runtime: RuntimeClass) {
     if runtime == .process {
       let reason = Machine.userID == 0 ? "" : " (only root can run containers)"
-      steps.done("runtime", "process: pods run directly on the host, without containers" + reason)
+      steps.printStep("runtime", "process: pods run directly on the host, without containers" + reason)
     } else if let failure = NodeDirectory(directory.path).containerSupportError() {
-      steps.done("runtime", "containers, but containers cannot start: \(failure.message)")
+      steps.printStep("runtime", "containers, but containers cannot start: \(failure.message)")
     } else {
-      steps.done("runtime", "containers")
+      steps.printStep("runtime", "containers")
     }
   }
 
@@ -220,7 +220,7 @@ struct ClusterPlanning {
   private func findFreePortPair(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
     let used = plan.ports
     for _ in 0..<1000 {
-      let port = UInt16(20_000 + Machine.randomWord() % 9000)
+      let port = UInt16(20_000 + Machine.randomUInt64() % 9000)
       if !used.contains(port), !used.contains(port + 1), isFree(port), isFree(port + 1) {
         return (port, port + 1)
       }

@@ -27,35 +27,35 @@ struct ClusterProcesses {
 
   func supervisor() throws(Errno) -> ProcessStatus? {
     guard try isSupervised() else { return nil }
-    return try status(ProcessIdentity.read(directory.superviseLock))
+    return try statusIfAlive(ProcessIdentity.readPIDFile(directory.superviseLock))
   }
 
   func process(_ name: String) throws(Errno) -> ProcessStatus? {
-    try status(ProcessIdentity.read(directory.pidFile(of: name)))
+    try statusIfAlive(ProcessIdentity.readPIDFile(directory.pidFile(of: name)))
   }
 
   /// Returns the ID of the user as which a process runs, or nil if it is not running.
-  func user(of name: String) throws(Errno) -> UInt32? {
+  func userID(of name: String) throws(Errno) -> UInt32? {
     try process(name).flatMap { try? Files.status("/proc/\($0.pid)").owner }
   }
 
   /// Returns the old process that is handing its sockets over to the named one, if it is still
   /// running.
   func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
-    try status(ProcessIdentity.read(directory.predecessor(of: name)))
+    try statusIfAlive(ProcessIdentity.readPIDFile(directory.predecessorPIDFile(of: name)))
   }
 
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
     var supervisors: [ProcessStatus] = []
-    for pod in try NodeDirectory(directory.node(node)).pods() {
+    for pod in try NodeDirectory(directory.nodePath(node)).listPodDirectories() {
       // The pod may have been removed since it was listed.
       guard (try? pod.isSupervised()) == true else { continue }
-      if let holder = try pod.lockHolder() { supervisors.append(holder) }
+      if let holder = try pod.lockHolderProcess() { supervisors.append(holder) }
     }
     return supervisors
   }
 
-  private func status(_ identity: ProcessIdentity?) throws(Errno) -> ProcessStatus? {
+  private func statusIfAlive(_ identity: ProcessIdentity?) throws(Errno) -> ProcessStatus? {
     guard let identity, try identity.isAlive(boot: bootID) else { return nil }
     return try ProcessStatus.read(pid: identity.pid)
   }

@@ -26,7 +26,7 @@ struct ClusterReadiness {
       try await awaitMember(member)
     } else if let server = plan.apiServers.first(where: { $0.name == name }) {
       let probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
-      try await awaitReadiness(of: name) { _ in await probe.state(of: server) }
+      try await awaitReadiness(of: name) { _ in await probe.readiness(of: server) }
     } else if let component = plan.components.first(where: { $0.name == name }) {
       try await awaitElections(of: component)
     } else if let network = plan.activeNetwork(in: directory),
@@ -36,7 +36,7 @@ struct ClusterReadiness {
         ReadinessProbe(loop: loop), try ClusterProcesses(directory: directory)
       )
       try await awaitReadiness(of: name) { _ in
-        try await probe.state(of: daemon, in: network, processes)
+        try await probe.readiness(of: daemon, in: network, processes)
       }
     } else if AddOnProcesses(plan: plan, directory: directory).names.contains(name) {
       try await awaitReadiness(of: name) { _ in .ready }
@@ -44,9 +44,9 @@ struct ClusterReadiness {
       // A heartbeat may be left over from an earlier process, but the session file of a node agent
       // or host agent identifies the process.
       let sessionFile =
-        plan.nodes.contains(name) ? directory.session(of: name) : directory.hostAgentSession
+        plan.nodes.contains(name) ? directory.sessionFile(of: name) : directory.hostAgentSession
       try await awaitReadiness(of: name) { process in
-        let session = ProcessIdentity.read(sessionFile)
+        let session = ProcessIdentity.readPIDFile(sessionFile)
         return session?.pid == process.pid && session?.startTicks == process.startTicks
           ? .ready : .notReady("it has not connected to the store")
       }
@@ -56,13 +56,13 @@ struct ClusterReadiness {
   /// Waits for the IPv6 Service range. A PreferDualStack Service that is created earlier would stay
   /// single-stack.
   func awaitIPv6Services() async throws {
-    let objects = ObjectAccess(client: try access.client())
+    let objects = DirectObjectClient(client: try access.client())
     try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out waiting for the ServiceCIDR \"kubernetes\" to get an IPv6 range",
         advice: "see the controller manager logs in \(directory.logs)")
     } _: {
-      ServiceRanges().asPublished(in: try await objects.view(of: [ServiceRanges.published])).ipv6
+      ServiceRanges().includingServiceCIDRs(in: try await objects.readView(of: [ServiceRanges.published])).ipv6
         .map { _ in true }
     }
     await objects.client.close()
@@ -73,7 +73,7 @@ struct ClusterReadiness {
     let client = try access.client([member.clientURL], timeout: .seconds(1))
     var last = ""
     try await loop.pollUntil(within: Self.storeTimeout) {
-      failure("store member \(member.name) is not serving: \(last)", of: member.name)
+      errorWithLogTail("store member \(member.name) is not serving: \(last)", of: member.name)
     } _: {
       do throws(StoreError) {
         let status = try await client.status()
@@ -92,7 +92,7 @@ struct ClusterReadiness {
   private func awaitElections(of component: ClusterComponent) async throws {
     let client = try access.client()
     try await awaitReadiness(of: component.name) { process in
-      try await Elections.read(client, on: plan.membership?.host).isCandidate(component, process)
+      try await LeaderElections.read(client, on: plan.membership?.host).isCandidate(component, process)
         ? .ready : .notReady("it has not joined leader election")
     }
     await client.close()
@@ -104,7 +104,7 @@ struct ClusterReadiness {
     let processes = try ClusterProcesses(directory: directory)
     var last = ProcessReadiness.unreachable("not running")
     try await loop.pollUntil(within: Self.timeout) {
-      failure("\(name) is \(last.text)", of: name)
+      errorWithLogTail("\(name) is \(last.text)", of: name)
     } _: { () -> Bool? in
       guard let process = try processes.process(name) else { return nil }
       last = try await check(process)
@@ -112,14 +112,14 @@ struct ClusterReadiness {
     }
   }
 
-  func failure(_ text: String, of process: String) -> CommandError {
-    let path = directory.log(of: process)
+  func errorWithLogTail(_ text: String, of process: String) -> CommandError {
+    let path = directory.logFile(of: process)
     let tail: String
     do throws(Errno) {
       tail = try Files.read(path).text.split(byte: "\n").suffix(5).map { "\n  | \($0)" }
         .joined()
     } catch {
-      let staticPodLogs = plan.nodes.first.map { "\(directory.node($0))/pods/static-*/logs" }
+      let staticPodLogs = plan.nodes.first.map { "\(directory.nodePath($0))/pods/static-*/logs" }
       return CommandError(
         text, advice: "see \(plan.hasStaticPods ? staticPodLogs ?? path : directory.logs)")
     }

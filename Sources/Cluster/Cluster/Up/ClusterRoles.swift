@@ -7,7 +7,7 @@ import Registry
 
 /// The initial certificate roles, which grant access to store keys by the organization (O) of a
 /// client's certificate. The `roles` manual page lists them.
-enum ClusterRoles {
+enum DefaultCertificateRoles {
   static var document: Bytes {
     let roles: JSONValue = ["roles": [node, controllerManager, scheduler, apiServer]]
     return Bytes(roles.text(.indented) + "\n")
@@ -17,10 +17,10 @@ enum ClusterRoles {
   private static let node = role(
     "node",
     [
-      prefix("/nodes/{cn}/actual/", .readWrite),
+      prefixPermission("/nodes/{cn}/actual/", .readWrite),
       ["key": "/nodes/{cn}/heartbeat", "access": "readwrite"],
       ["key": "/network/wireguard/{cn}", "access": "readwrite"],
-      prefix("/nodes/{cn}/", .read), prefix("/network/", .read), prefix("/cluster/", .read),
+      prefixPermission("/nodes/{cn}/", .read), prefixPermission("/network/", .read), prefixPermission("/cluster/", .read),
       ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 
@@ -29,8 +29,8 @@ enum ClusterRoles {
   /// data.
   private static let controllerManager = role(
     "controller-manager",
-    ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
-      + elections(ReconcilerTable.controllerManager()))
+    ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefixPermission($0, .readWrite) }
+      + electionPermissions(ReconcilerTable.controllerManagerReconcilers()))
 
   /// Binds and preempts pods, chooses their volumes and devices, and updates their disruption
   /// budgets. All other access is read-only. Additional schedulers use elections whose names start
@@ -38,20 +38,20 @@ enum ClusterRoles {
   private static let scheduler = role(
     "scheduler",
     [
-      prefix("/registry/pods/", .readWrite), prefix("/registry/events/", .readWrite),
-      prefix("/registry/nodes/", .read), prefix("/registry/persistentvolumes/", .readWrite),
-      prefix("/registry/persistentvolumeclaims/", .readWrite),
-      prefix("/registry/poddisruptionbudgets/", .readWrite),
-      prefix("/election/scheduler-", .readWrite),
+      prefixPermission("/registry/pods/", .readWrite), prefixPermission("/registry/events/", .readWrite),
+      prefixPermission("/registry/nodes/", .read), prefixPermission("/registry/persistentvolumes/", .readWrite),
+      prefixPermission("/registry/persistentvolumeclaims/", .readWrite),
+      prefixPermission("/registry/poddisruptionbudgets/", .readWrite),
+      prefixPermission("/election/scheduler-", .readWrite),
     ]
-      + [prefix("/registry/resourceclaims/", .readWrite)]
+      + [prefixPermission("/registry/resourceclaims/", .readWrite)]
       + ["csidrivers", "csinodes", "csistoragecapacities", "deviceclasses", "resourceslices"].map {
-        prefix("/registry/\($0)/", .read)
+        prefixPermission("/registry/\($0)/", .read)
       }
       + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
-        prefix("\($0.prefix)", .read)
+        prefixPermission("\($0.prefix)", .read)
       }
-      + elections(ReconcilerTable.scheduler()))
+      + electionPermissions(ReconcilerTable.schedulerReconcilers()))
 
   /// Has access to all API objects (RBAC restricts each user), Service IP allocations, and the
   /// elections. The web UI stores its sessions and reads the nodes' keys for `why`. The history
@@ -59,9 +59,9 @@ enum ClusterRoles {
   private static let apiServer = role(
     "apiserver",
     [
-      prefix("/registry/", .readWrite), prefix("/allocations/", .readWrite),
-      prefix("/election/", .read), prefix("/page/", .readWrite), prefix("/nodes/", .read),
-      prefix("/network/policy/", .read), prefix("/history/", .readWrite),
+      prefixPermission("/registry/", .readWrite), prefixPermission("/allocations/", .readWrite),
+      prefixPermission("/election/", .read), prefixPermission("/page/", .readWrite), prefixPermission("/nodes/", .read),
+      prefixPermission("/network/policy/", .read), prefixPermission("/history/", .readWrite),
     ])
 
   private enum Access: String {
@@ -70,16 +70,16 @@ enum ClusterRoles {
   }
 
   /// A component reads all candidates and writes those of its own reconcilers.
-  private static func elections(_ reconcilers: [any Reconciler]) -> [JSONValue] {
-    [prefix("/election/", .read)]
-      + reconcilers.filter(\.electsLeader).map { prefix("/election/\($0.name)/", .readWrite) }
+  private static func electionPermissions(_ reconcilers: [any Reconciler]) -> [JSONValue] {
+    [prefixPermission("/election/", .read)]
+      + reconcilers.filter(\.electsLeader).map { prefixPermission("/election/\($0.name)/", .readWrite) }
   }
 
   private static func role(_ name: String, _ permissions: [JSONValue]) -> JSONValue {
     ["name": .string(name), "permissions": .array(permissions)]
   }
 
-  private static func prefix(_ key: String, _ access: Access) -> JSONValue {
+  private static func prefixPermission(_ key: String, _ access: Access) -> JSONValue {
     ["key": .string(key), "prefix": true, "access": .string(access.rawValue)]
   }
 }

@@ -9,7 +9,7 @@ import StoreClient
 
 /// Upgrades the certificate roles of a cluster from an earlier version. An administrator's changes
 /// are preserved; in that case, only the permissions that are new in this version are added.
-struct ClusterRolesUpdate {
+struct CertificateRolesUpgrade {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -17,26 +17,26 @@ struct ClusterRolesUpdate {
 
   func run() async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
-    let current = try roles(try await client.certificateRoles().document)
-    let lastDefaults = try roles(try Files.read(directory.rolesFile))
-    let defaults = try roles(ClusterRoles.document)
-    let desired = CertificateRolesMerge(defaults: defaults, previousDefaults: lastDefaults).roles(
+    let current = try parseRoles(try await client.certificateRoles().document)
+    let lastDefaults = try parseRoles(try Files.read(directory.rolesFile))
+    let defaults = try parseRoles(DefaultCertificateRoles.document)
+    let desired = CertificateRolesMerge(defaults: defaults, previousDefaults: lastDefaults).mergedRoles(
       replacing: current)
     if desired != current {
       let document: JSONValue = ["roles": .array(desired)]
       let text = Bytes(document.text(.indented) + "\n")
       _ = try await client.applyCertificateRoles(document: text)
-      steps.done("certificate roles", "updated for this version")
+      steps.printStep("certificate roles", "updated for this version")
     }
     // The file records the defaults that `up` last applied, so write it only after the store has
     // them.
     if lastDefaults != defaults {
-      try Files.replace(directory.rolesFile, with: ClusterRoles.document)
+      try Files.replace(directory.rolesFile, with: DefaultCertificateRoles.document)
     }
     await client.close()
   }
 
-  private func roles(_ document: Bytes) throws -> [JSONValue] {
+  private func parseRoles(_ document: Bytes) throws -> [JSONValue] {
     if document.isEmpty { return [] }
     do throws(JSONError) {
       return try JSONValue(parsing: document)["roles"]?.array ?? []

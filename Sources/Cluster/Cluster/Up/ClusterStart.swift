@@ -53,13 +53,13 @@ struct ClusterStart {
     }
     let earlier = try ClusterPlan.read(directory)
     if let earlier { try checkSupervisorCapabilities(earlier) }
-    let plan = try ClusterPlanning(directory: directory, options: options, steps: steps).plan(
+    let plan = try ClusterPlanner(directory: directory, options: options, steps: steps).preparePlan(
       from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
-    if plan.membership != nil || isServiceStart { directory.setUsed(true) }
+    if plan.membership != nil || isServiceStart { directory.setUsedMarker(true) }
     try GracefulStop(plan: plan, directory: directory, loop: loop).cancel()
     let clockProblem = clockProblem(plan)
-    var observed = try observe(plan)
+    var observed = try makeStartPlan(plan)
     observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
     let steps = try withCommandErrors(observed.steps)
     func performAll(_ steps: [StartPlan.Step]) async throws {
@@ -71,7 +71,7 @@ struct ClusterStart {
     }
     try await performAll(steps.filter { $0 != .checkPodNetwork })
     try markStoreCreated(plan)
-    if discardedLogPosition != nil, waits { try ClusterFiles(directory: directory).write() }
+    if discardedLogPosition != nil, waits { try DerivedClusterFiles(directory: directory).writeAll() }
     // A supervisor that was being killed at the first check has exited by now.
     if try !ClusterProcesses(directory: directory).isSupervised() {
       try await startSupervisor(plan)
@@ -82,11 +82,11 @@ struct ClusterStart {
     return try ClusterPlan.existing(in: directory)
   }
 
-  private func observe(_ plan: ClusterPlan) throws -> StartPlan {
+  private func makeStartPlan(_ plan: ClusterPlan) throws -> StartPlan {
     var observed = StartPlan(host: plan.membership?.host)
     (observed.restarts, observed.waits) = (restarts, waits)
     if let member = plan.members.first {
-      observed.memberDirectory = directory.data(of: member.name)
+      observed.memberDirectory = directory.dataPath(of: member.name)
     }
     observed.hasMemberData = hasMemberData(plan)
     observed.hadMemberData = Files.exists(directory.storeMarker)
@@ -99,7 +99,7 @@ struct ClusterStart {
   }
 
   private func hasMemberData(_ plan: ClusterPlan) -> Bool {
-    plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
+    plan.members.contains { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
   }
 
   private func markStoreCreated(_ plan: ClusterPlan) throws {
@@ -121,14 +121,14 @@ struct ClusterStart {
     case .startSupervisor: try await startSupervisor(plan)
     case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
     case .awaitProcesses:
-      try await StoreAlarms.explainingFailure(
+      try await StoreAlarms.withAlarmsOnFailure(
         StoreAccess(plan: plan, directory: directory, loop: loop)
       ) {
         try await awaitProcesses(plan)
       }
     case .uploadCAs: try await join.uploadCAs()
     case .labelNode: try await join.labelNode()
-    case .announce: try await join.announce()
+    case .announce: try await join.announceHost()
     case .saveServers: try await join.saveServers()
     case .updateNode:
       try await HostChangeRunner(start: self).updateNode(of: plan)
@@ -142,7 +142,7 @@ struct ClusterStart {
       let check = PodNetworkCheck(
         plan: plan, directory: directory, loop: loop, includesOtherHosts: isJoining)
       if let result = try await check.run(timeout: .seconds(20)) {
-        steps.done("pod network", result)
+        steps.printStep("pod network", result)
       }
     }
     do {
@@ -161,7 +161,7 @@ struct ClusterStart {
   private func clockProblem(_ plan: ClusterPlan) -> CommandError? {
     guard plan.membership != nil,
       let pem = try? Files.read(plan.caBundlePath(.storeNodes, in: directory)),
-      let created = try? Certificate.all(inPEM: pem).map(\.lifetime.start).min(),
+      let created = try? Certificate.parseAll(inPEM: pem).map(\.lifetime.start).min(),
       case let now = Machine.wallTime(), now < created
     else { return nil }
     return CommandError(
@@ -185,7 +185,7 @@ struct ClusterStart {
     guard !options.isStoreOnly, plan.roles.contains(.node),
       options.runtime ?? plan.nodeSettings.runtime == .containers,
       let supervisor = try ClusterProcesses(directory: directory).supervisor(),
-      let name = OCIRuntime.capability(missingFrom: supervisor.pid)
+      let name = OCIRuntime.firstCapability(missingFrom: supervisor.pid)
     else { return }
     throw CommandError(
       "the cluster is running without the capability \(name), which containers require",
@@ -203,7 +203,7 @@ struct ClusterStart {
     else { return }
     // Other store hosts may have joined just before this one stopped.
     let client = BootstrapClient(directory: directory, loop: loop)
-    if let server = try? await client.address(of: "\(address)"),
+    if let server = try? await client.controlPlaneAddress(of: "\(address)"),
       let response = try? await client.callAnyServer(
         .registration, ["checksMember": true], plan.withOnlyServer(at: server)),
       response["hasMember"]?.bool == true
@@ -216,7 +216,7 @@ struct ClusterStart {
   func preflight() throws {
     let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
     let requiredPrograms = [("sh", "dash"), ("sleep", "coreutils")]
-    let missing = requiredPrograms.filter { Process.find($0.0, path: searchPath) == nil }
+    let missing = requiredPrograms.filter { Process.findExecutable($0.0, path: searchPath) == nil }
     guard missing.isEmpty else {
       throw CommandError(
         "required programs not found: \(missing.map(\.0).joined(separator: ", "))",
@@ -225,7 +225,7 @@ struct ClusterStart {
     let space: FileSystemSpace
     do throws(Errno) {
       try directory.create()
-      space = try Files.space(directory.path)
+      space = try Files.fileSystemSpace(directory.path)
     } catch {
       throw CommandError(
         "cannot use the cluster directory \(directory.path): \(error)",
@@ -242,8 +242,8 @@ struct ClusterStart {
       // The agent has to run in order to evict pods and delete unused images.
       printError("Warning: \(shortage); pods may be evicted until there is more space")
     }
-    updateReserve(availableBytes: space.availableBytes)
-    steps.done(
+    updateDiskReserve(availableBytes: space.availableBytes)
+    steps.printStep(
       "preflight",
       "\(Machine.processorCount) processors, \(formatMebibytes(space.availableBytes)) free in "
         + directory.path)
@@ -251,7 +251,7 @@ struct ClusterStart {
 
   /// Reserves space while there is enough, and releases it on a full disk, where a start could
   /// otherwise not write its pid files and certificates.
-  private func updateReserve(availableBytes: UInt64) {
+  private func updateDiskReserve(availableBytes: UInt64) {
     let reservedBytes: UInt64 = 4 << 20
     do throws(Errno) {
       if availableBytes < reservedBytes {
@@ -274,7 +274,7 @@ struct ClusterStart {
         "another keelson command is starting or changing the cluster in \(directory.path)",
         advice: "wait for it to finish")
     }
-    if !isRestoring { try directory.requireNoRestore() }
+    if !isRestoring { try directory.requireNoInterruptedRestore() }
     return lock
   }
 
@@ -289,26 +289,26 @@ struct ClusterStart {
         : try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     } catch let failure as CommandError where !plan.hasCAKeys {
       // The control plane hosts may still be starting, and the host agent keeps retrying.
-      return steps.done("certificates", "not renewed yet: \(failure.message)")
+      return steps.printStep("certificates", "not renewed yet: \(failure.message)")
     }
-    steps.done(
+    steps.printStep(
       "certificates", outcome.issuedCount == 0 ? "up to date" : "\(outcome.issuedCount) issued")
     for domain in outcome.domainsWithNewCA where !isNew {
-      steps.done(domain.caName, "was missing; created a new CA")
+      steps.printStep(domain.caName, "was missing; created a new CA")
     }
-    for (domain, step) in outcome.steps { steps.done(domain.caName, step.resultDescription) }
+    for (domain, step) in outcome.steps { steps.printStep(domain.caName, step.resultDescription) }
   }
 
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
     try writeFiles(of: plan)
-    if let earlier { try stopOutdated(from: earlier, to: plan) }
+    if let earlier { try stopOutdatedProcesses(from: earlier, to: plan) }
     try updateProxyEnvironment(plan)
-    try AddOnProcesses(plan: plan, directory: directory).stopOutdated()
+    try AddOnProcesses(plan: plan, directory: directory).stopOutdatedProcesses()
   }
 
   private func writeFiles(of plan: ClusterPlan) throws {
-    let files = ClusterFiles(directory: directory)
-    var table = try files.write()
+    let files = DerivedClusterFiles(directory: directory)
+    var table = try files.writeAll()
     if let discardedLogPosition {
       // A member ignores the flag unless its log is damaged at that position.
       for (index, row) in table.rows.enumerated()
@@ -339,18 +339,18 @@ struct ClusterStart {
 
   /// Stops the processes whose flags changed with the user's settings. The supervisor restarts
   /// them, and pods keep running.
-  private func stopOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
+  private func stopOutdatedProcesses(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
     guard
       earlier.settings != plan.settings || earlier.members != plan.members
         || earlier.membership?.externalAddress != plan.membership?.externalAddress
     else { return }
     let processes = try ClusterProcesses(directory: directory)
-    let desiredRows = Set(try ClusterCommands(plan, directory: directory).table.rows)
-    let outdated = try ClusterCommands(earlier, directory: directory).table.rows
+    let desiredRows = Set(try ClusterCommandLines(plan, directory: directory).table.rows)
+    let outdated = try ClusterCommandLines(earlier, directory: directory).table.rows
       .filter { !desiredRows.contains($0) }.compactMap { try processes.process($0.name) }
     guard !outdated.isEmpty else { return }
     _ = try processes.terminate(outdated, grace: .seconds(5))
-    steps.done("processes", "\(outdated.count) stopped, to restart with the new settings")
+    steps.printStep("processes", "\(outdated.count) stopped, to restart with the new settings")
   }
 
   /// As in the kubelet, these flags apply only when a Node is created.
@@ -377,16 +377,16 @@ struct ClusterStart {
       + AddOnProcesses(plan: plan, directory: directory).names
       + (usesOIDC ? plan.apiServers.map(\.name) : [])
     _ = try processes.terminate(names.compactMap { try processes.process($0) }, grace: .seconds(5))
-    steps.done("HTTP proxy", "restarting the node agent and other users of the changed variables")
+    steps.printStep("HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
 
   func startSupervisor(_ plan: ClusterPlan) async throws {
     if try ClusterProcesses(directory: directory).isSupervised() {
-      steps.done("supervisor", "already running")
+      steps.printStep("supervisor", "already running")
       return
     }
     let log = try Files.open(
-      directory.log(of: "supervise"), [.write, .create, .append], mode: 0o600)
+      directory.logFile(of: "supervise"), [.write, .create, .append], mode: 0o600)
     var specification = ProcessSpecification(
       try Machine.executablePath(), ["supervise", "--dir", directory.path])
     specification.descriptors = [nil, log.rawValue, log.rawValue]
@@ -396,18 +396,18 @@ struct ClusterStart {
     try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
         "timed out waiting for the cluster supervisor to start",
-        advice: "see \(directory.log(of: "supervise"))")
+        advice: "see \(directory.logFile(of: "supervise"))")
     } _: {
-      if let exit = try process.poll() {
+      if let exit = try process.reapIfExited() {
         throw CommandError(
           "the cluster supervisor exited with code \(exit.shellCode)",
-          advice: "see \(directory.log(of: "supervise"))")
+          advice: "see \(directory.logFile(of: "supervise"))")
       }
       // The supervisor takes its lock before it writes its pid there.
       return try ClusterProcesses(directory: directory).supervisor() == nil ? nil : true
     }
-    let count = try ClusterCommands(plan, directory: directory).table.rows.count
-    steps.done("supervisor", "pid \(process.pid), \(count) processes")
+    let count = try ClusterCommandLines(plan, directory: directory).table.rows.count
+    steps.printStep("supervisor", "pid \(process.pid), \(count) processes")
   }
 
   private func awaitProcesses(_ plan: ClusterPlan) async throws {
@@ -415,48 +415,48 @@ struct ClusterStart {
     let hostAddress = plan.membership?.host.address ?? .loopback
     for member in plan.members {
       try await readiness.awaitProcess(member.name)
-      steps.done("member \(member.name)", "serving at \(member.clientURL(at: hostAddress))")
+      steps.printStep("member \(member.name)", "serving at \(member.clientURL(at: hostAddress))")
     }
     if plan.hasCAKeys {
-      try await ClusterRolesUpdate(plan: plan, directory: directory, loop: loop, steps: steps).run()
+      try await CertificateRolesUpgrade(plan: plan, directory: directory, loop: loop, steps: steps).run()
     }
     if plan.roles.contains(.controlPlane) { try await createSystemNamespaces(plan) }
     try await ReservedHostPorts.publish(
       to: StoreAccess(plan: plan, directory: directory, loop: loop))
     for node in plan.nodes {
       try await readiness.awaitProcess(node)
-      steps.done("node \(node)", "sending heartbeats")
+      steps.printStep("node \(node)", "sending heartbeats")
     }
     for component in plan.components {
       try await readiness.awaitProcess(component.name)
-      steps.done(component.name, "joined leader election")
+      steps.printStep(component.name, "joined leader election")
     }
     if plan.network.ipv6 != nil, plan.roles.contains(.controlPlane) {
       try await readiness.awaitIPv6Services()
     }
     for server in plan.apiServers {
       try await readiness.awaitProcess(server.name)
-      steps.done(server.name, "serving at https://\(hostAddress):\(server.port)")
+      steps.printStep(server.name, "serving at https://\(hostAddress):\(server.port)")
     }
     for site in plan.activeNetwork(in: directory)?.sites ?? [] {
       for daemon in [site.proxy, site.nameServer] { try await readiness.awaitProcess(daemon.name) }
-      steps.done("network of \(site.nodes[0])", "\(site.address), proxy and DNS ready")
+      steps.printStep("network of \(site.nodes[0])", "\(site.address), proxy and DNS ready")
     }
     if plan.membership != nil {
       try await readiness.awaitProcess(HostMembership.hostAgentName)
-      steps.done(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
+      steps.printStep(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
     }
     // An add-on may have just started, and not have changed its user yet.
-    if let (text, fix) = try UnprivilegedStart.problem(in: directory, includingAddOns: false) {
+    if let (text, fix) = try UnprivilegedStart.runningAsRootProblem(in: directory, includingAddOns: false) {
       printError("Warning: \(text); \(fix)")
     }
   }
 
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
-    let application = ManifestApplier(access: ObjectAccess(client: client))
-    for name in ManifestApply.systemNamespaces { try await application.create(namespace: name) }
+    let application = ManifestApplier(access: DirectObjectClient(client: client))
+    for name in ManifestApplyPlanner.systemNamespaces { try await application.create(namespace: name) }
     await client.close()
-    steps.done("namespaces", ManifestApply.systemNamespaces.joined(separator: ", "))
+    steps.printStep("namespaces", ManifestApplyPlanner.systemNamespaces.joined(separator: ", "))
   }
 }

@@ -93,12 +93,12 @@ struct ClusterStatus {
       let probe = await MemberProbe(member, host: plan.hostName, url: member.clientURL, access)
       return Member(plan: member, process: try processes.process(member.name), probe: probe)
     }
-    async let servers = plan.apiServers.concurrentMap { try await read($0, access, processes) }
+    async let servers = plan.apiServers.concurrentMap { try await readAPIServer($0, access, processes) }
     async let liveness = plan.components.concurrentMap { await probe.liveness(of: $0) }
     let networkDaemons = network?.daemons ?? []
     async let daemons = networkDaemons.concurrentMap { daemon in
       guard let network = plan.activeNetwork(in: directory) else { return ProcessReadiness.ready }
-      return try await probe.state(of: daemon, in: network, processes)
+      return try await probe.readiness(of: daemon, in: network, processes)
     }
     let stored = try await StoredHostState.read(access)
 
@@ -110,8 +110,8 @@ struct ClusterStatus {
     result.reachesStore = stored.records != nil
     var reports: [String: ProxyReport] = [:]
     for (index, node) in plan.nodes.enumerated() {
-      let (entries, keys) = (stored.nodes[node], NodeKeys(node: node))
-      let report = object(entries?.first { $0.key == ProxyReport.key(node) })
+      let (entries, keys) = (stored.nodes[node], NodeStoreKeys(node: node))
+      let report = parseJSON(entries?.first { $0.key == ProxyReport.storeKey(node) })
       reports[node] = report.object.map(ProxyReport.init)
       let usesContainers = plan.nodeSettings.runtime == .containers
       result.nodes.append(
@@ -120,7 +120,7 @@ struct ClusterStatus {
           health: entries.map { NodeHealth(node, entries: $0) },
           address: network?.site(of: node)?.address,
           podRange: usesContainers ? plan.podRanges(ofNode: index).commaList : nil,
-          port: port(entries ?? [], keys), pods: pods(entries ?? [], keys),
+          port: kubeletPort(entries ?? [], keys), pods: pods(entries ?? [], keys),
           supervisors: try processes.podSupervisors(of: node)))
     }
     for (component, liveness) in zip(plan.components, try await liveness) {
@@ -128,7 +128,7 @@ struct ClusterStatus {
       result.components.append(
         Component(
           plan: component, process: process, liveness: liveness,
-          ledReconcilers: process.flatMap { stored.elections?.ledReconcilers(component, $0) },
+          ledReconcilers: process.flatMap { stored.elections?.reconcilersLedBy(component, $0) },
           isCandidate: process.flatMap { stored.elections?.isCandidate(component, $0) } ?? false))
     }
     result.hostAgent = try HostAgentStatus(plan, processes: processes, records: stored.records)
@@ -141,22 +141,22 @@ struct ClusterStatus {
     result.addOns = try AddOnProcesses(plan: plan, directory: directory).desired.map {
       ($0.name, try processes.process($0.name))
     }
-    let sidecars = try await SidecarStatus(store: plan, directory: directory).local(
+    let sidecars = try await SidecarStatus(store: plan, directory: directory).localSidecars(
       stored, loop: loop)
-    result.add(sidecars, elected: stored.sidecars ?? [])
+    result.addSidecarRows(sidecars, elected: stored.sidecars ?? [])
     return result
   }
 
-  private mutating func add(_ local: [SidecarStatus.Entry], elected: [[String]]) {
+  private mutating func addSidecarRows(_ local: [SidecarStatus.Entry], elected: [[String]]) {
     for (sidecar, process) in local {
       let label = sidecar.finding == .nodeAgentDown ? "agent \(sidecar.name)" : sidecar.name
-      sidecars.append(Self.row(label, process, sidecar.state.rawValue))
+      sidecars.append(Self.tableRow(label, process, sidecar.state.rawValue))
       if sidecar.state != .running { failedSidecars.append(sidecar) }
     }
     sidecars += elected
   }
 
-  private static func read(
+  private static func readAPIServer(
     _ server: ClusterAPIServer, _ access: StoreAccess, _ processes: ClusterProcesses
   ) async throws -> APIServer {
     let process = try processes.process(server.name)
@@ -166,9 +166,9 @@ struct ClusterStatus {
       )
       .persistent
       defer { probe.close() }
-      var state = await probe.state(of: server)
+      var state = await probe.readiness(of: server)
       // An API server stays ready without the store, because it still serves from its cache.
-      if state == .ready, await probe.state(of: server, check: "/etcd") != .ready {
+      if state == .ready, await probe.readiness(of: server, check: "/etcd") != .ready {
         state = .notReady("store not reachable")
       }
       var status = APIServer(plan: server, process: process, state: state)
@@ -185,7 +185,7 @@ struct ClusterStatus {
   private static let listedNamesMax = 3
 
   /// Describes a candidate that leads these reconcilers.
-  static func state(leading names: [String]) -> String {
+  static func leadershipText(leading names: [String]) -> String {
     guard !names.isEmpty else { return "standby" }
     return "leader for "
       + (names.count <= listedNamesMax
@@ -196,14 +196,14 @@ struct ClusterStatus {
 
   // MARK: - Nodes
 
-  private static func port(_ entries: [KeyValue], _ keys: NodeKeys) -> Int64? {
-    let report = object(entries.first { $0.key == keys.actualNode })
+  private static func kubeletPort(_ entries: [KeyValue], _ keys: NodeStoreKeys) -> Int64? {
+    let report = parseJSON(entries.first { $0.key == keys.actualNode })
     return report["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
   }
 
   // MARK: - Pods
 
-  static func pods(_ entries: [KeyValue], _ keys: NodeKeys) -> [Pod] {
+  static func pods(_ entries: [KeyValue], _ keys: NodeStoreKeys) -> [Pod] {
     var names: [String: (desired: KeyValue?, actual: KeyValue?)] = [:]
     for entry in entries {
       for (prefix, isDesired) in [(keys.desiredPods, true), (keys.actualPods, false)]
@@ -217,8 +217,8 @@ struct ClusterStatus {
       }
     }
     return names.keys.sorted().map { uid in
-      let desired = object(names[uid]?.desired)
-      let actual = object(names[uid]?.actual)
+      let desired = parseJSON(names[uid]?.desired)
+      let actual = parseJSON(names[uid]?.actual)
       let restarts = actual["status"]?["containerStatuses"]?.array?
         .compactMap { $0["restartCount"]?.int64 }.reduce(0, +)
       let name = desired["metadata"]?["name"] ?? actual["metadata"]?["name"]
@@ -229,7 +229,7 @@ struct ClusterStatus {
     }
   }
 
-  private static func object(_ entry: KeyValue?) -> JSONValue {
+  private static func parseJSON(_ entry: KeyValue?) -> JSONValue {
     guard let entry else { return .null }
     // Invalid JSON is shown as a pod without a name.
     return (try? JSONValue(parsing: entry.value)) ?? .null
@@ -239,13 +239,13 @@ struct ClusterStatus {
 
   /// The table of processes, followed by the store's active alarms.
   var text: String {
-    table + StoreAlarms.text(members.map(\.probe.health), startCommand: startCommand)
+    table + StoreAlarms.alarmsText(members.map(\.probe.health), startCommand: startCommand)
   }
 
   var table: String {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]
     let running = isSupervisorHung ? "not responding" : "running"
-    rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : running))
+    rows.append(Self.tableRow("supervise", supervisor, supervisor == nil ? "not running" : running))
     if let hostAgent { rows.append(hostAgent.row) }
     for member in members {
       let health = member.probe.health
@@ -254,20 +254,20 @@ struct ClusterStatus {
       let state =
         health.failure.map { "not serving: \($0); see logs/\(health.name).log" }
         ?? "\(health.isVoter ? role : "learner"), \(health.url), revision \(health.revision)"
-      rows.append(Self.row("member \(health.name)", member.process, state))
+      rows.append(Self.tableRow("member \(health.name)", member.process, state))
     }
     for server in apiServers {
       rows.append(
-        Self.row(server.plan.name, server.process, "\(server.state.text), \(server.plan.url)"))
+        Self.tableRow(server.plan.name, server.process, "\(server.state.text), \(server.plan.url)"))
     }
     for component in components {
       let state: String =
         switch component.ledReconcilers {
         case nil: component.process == nil ? "not running" : "store not reachable"
         case []? where !component.isCandidate: "not in leader election"
-        case let names?: Self.state(leading: names)
+        case let names?: Self.leadershipText(leading: names)
         }
-      rows.append(Self.row(component.plan.name, component.process, state))
+      rows.append(Self.tableRow(component.plan.name, component.process, state))
     }
     for node in nodes {
       let running = node.pods.count { $0.phase == "Running" }
@@ -282,19 +282,19 @@ struct ClusterStatus {
       let port = node.port.map { ", logs on port \($0)" } ?? ""
       let address = node.address.map { ", at \($0)" } ?? ""
       let runtime = node.podRange.map { ", containers in \($0)" } ?? ", processes"
-      rows.append(Self.row("agent \(node.name)", node.process, state + address + runtime + port))
+      rows.append(Self.tableRow("agent \(node.name)", node.process, state + address + runtime + port))
       if !node.supervisors.isEmpty {
         let memory = node.supervisors.reduce(0) { $0 + $1.residentBytes }
         rows.append(
           ["  pod supervisors", "\(node.supervisors.count)", formatMebibytes(memory), ""])
       }
     }
-    rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "running") }
+    rows += addOns.map { Self.tableRow($0, $1, $1 == nil ? "not running" : "running") }
     return TextTable.indented.text(rows + sidecars + (network?.rows ?? []))
       + (network?.footer ?? "")
   }
 
-  static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {
+  static func tableRow(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {
     guard let process else { return [name, "-", "-", state] }
     return [name, "\(process.pid)", formatMebibytes(process.residentBytes), state]
   }

@@ -26,43 +26,43 @@ struct ClusterStop {
     let processes = try ClusterProcesses(directory: directory)
     let sidecars = SidecarPlan(store: plan, directory: directory)
     // A damaged record must fail before anything has been stopped.
-    _ = try sidecars.read()
+    _ = try sidecars.readPlan()
     if let supervisor = try processes.supervisor() {
       _ = try processes.terminate([supervisor], grace: .seconds(5))
-      steps.done("supervisor", "stopped")
+      steps.printStep("supervisor", "stopped")
     }
     guard plan.isStoreOnly else { return try stopProcesses() }
-    try sidecars.remove(steps: steps)
+    try sidecars.tearDown(steps: steps)
   }
 
   /// Stops the pods and every process except the supervisor and the members.
   func stopProcesses() throws {
     let processes = try ClusterProcesses(directory: directory)
-    func running(_ names: [String]) throws -> [ProcessStatus] {
+    func runningProcesses(_ names: [String]) throws -> [ProcessStatus] {
       try names.flatMap { [try processes.process($0), try processes.predecessor(of: $0)] }
         .compactMap(\.self)
     }
-    let addOns = try running(AddOnProcesses(plan: plan, directory: directory).names)
+    let addOns = try runningProcesses(AddOnProcesses(plan: plan, directory: directory).names)
     if !addOns.isEmpty { try terminate("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
       try terminate(
-        "keeper", try running([HostMembership.hostAgentName]), grace: .seconds(5), processes)
+        "keeper", try runningProcesses([HostMembership.hostAgentName]), grace: .seconds(5), processes)
       try APIVirtualIP(membership)?.release()
     }
     if !plan.hasStaticPods {
       // The grace period is longer than the time that API servers allow for requests in flight.
       try terminate(
-        "API servers", try running(plan.apiServers.map(\.name)), grace: .seconds(15), processes)
+        "API servers", try runningProcesses(plan.apiServers.map(\.name)), grace: .seconds(15), processes)
       // Stop the controllers before the agents, so that they do not treat a silent node as failed.
       try terminate(
-        "components", try running(plan.components.map(\.name)), grace: .seconds(5), processes)
+        "components", try runningProcesses(plan.components.map(\.name)), grace: .seconds(5), processes)
     }
-    try terminate("agents", try running(plan.nodes), grace: .seconds(5), processes)
+    try terminate("agents", try runningProcesses(plan.nodes), grace: .seconds(5), processes)
     let pods = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     try terminate("pods", pods, grace: Self.podGrace, processes)
     if let network {
       try terminate(
-        "proxies and DNS", try running(network.daemons.map(\.name)), grace: .seconds(5), processes)
+        "proxies and DNS", try runningProcesses(network.daemons.map(\.name)), grace: .seconds(5), processes)
     }
   }
 
@@ -70,19 +70,19 @@ struct ClusterStop {
     let processes = try ClusterProcesses(directory: directory)
     let members = try plan.members.compactMap { try processes.process($0.name) }
     if !plan.members.isEmpty { try terminate("members", members, grace: .seconds(10), processes) }
-    for row in try ClusterCommands(plan, directory: directory).table.rows {
+    for row in try ClusterCommandLines(plan, directory: directory).table.rows {
       try Files.removeTree(directory.pidFile(of: row.name))
-      try Files.removeTree(directory.predecessor(of: row.name))
+      try Files.removeTree(directory.predecessorPIDFile(of: row.name))
     }
-    if !plan.isStoreOnly { try releaseHost(processes) }
+    if !plan.isStoreOnly { try releaseHostResources(processes) }
     if let network {
       try PodNetworkCheck.removeLeftovers(in: directory)
       try PodRoutes(plan)?.remove()
       try network.remove()
-      steps.done("network", "removed all network namespaces, links, routes and rules")
+      steps.printStep("network", "removed all network namespaces, links, routes and rules")
     }
     do {
-      try HostFirewall(plan: plan, directory: directory).remove(steps: steps)
+      try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps)
     } catch {
       throw CommandError(
         "cannot remove the cluster's rules from the host firewall: \(error)",
@@ -92,16 +92,16 @@ struct ClusterStop {
 
   /// Stops the pods of a host that gives up the node role. Its node components must have exited.
   func stopNode() throws {
-    try releaseHost(try ClusterProcesses(directory: directory))
+    try releaseHostResources(try ClusterProcesses(directory: directory))
     try network?.remove()
   }
 
-  private func releaseHost(_ processes: ClusterProcesses) throws {
+  private func releaseHostResources(_ processes: ClusterProcesses) throws {
     // A pod supervisor that started just before its agent stopped may not have held its lock at the
     // first check.
     let latePodSupervisors = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     _ = try processes.terminate(latePodSupervisors, grace: Self.podGrace)
-    let leftovers = try plan.nodes.map(release)
+    let leftovers = try plan.nodes.map(releaseResources)
     for failure in leftovers.flatMap(\.networkFailures) {
       printError(
         "Warning: cannot clean up the network configuration of a pod on this host: "
@@ -113,21 +113,21 @@ struct ClusterStop {
         failures.map(\.message).joined(separator: "\n"),
         advice: "fix the error, then run 'keelson down' again to finish the cleanup")
     }
-    steps.done("host", "removed all pod processes, mounts, links and cgroups")
+    steps.printStep("host", "removed all pod processes, mounts, links and cgroups")
   }
 
-  private func release(node: String) throws -> NodeDirectory.ReleaseResult {
-    let nodeDirectory = NodeDirectory(try resolvedDirectory(directory.node(node)))
-    let namespace = directory.namespace(of: node)
-    guard Mounts.isMountPoint(namespace) else { return nodeDirectory.releaseHost() }
-    return try Namespaces.within(network: namespace) { nodeDirectory.releaseHost() }
+  private func releaseResources(node: String) throws -> NodeDirectory.HostReleaseResult {
+    let nodeDirectory = NodeDirectory(try resolvedDirectory(directory.nodePath(node)))
+    let namespace = directory.networkNamespaceFile(of: node)
+    guard Mounts.isMountPoint(namespace) else { return nodeDirectory.releaseHostResources() }
+    return try Namespaces.withNamespace(network: namespace) { nodeDirectory.releaseHostResources() }
   }
 
   private func terminate(
     _ label: String, _ targets: [ProcessStatus], grace: Duration, _ processes: ClusterProcesses
   ) throws {
     let killed = try processes.terminate(targets, grace: grace)
-    steps.done(label, "\(targets.count) stopped" + (killed == 0 ? "" : ", \(killed) with SIGKILL"))
+    steps.printStep(label, "\(targets.count) stopped" + (killed == 0 ? "" : ", \(killed) with SIGKILL"))
   }
 
   /// Removes the cluster's directory. A mount within it is detached and keeps its files. With
@@ -149,7 +149,7 @@ struct ClusterStop {
     // The nodes of sidecars are not in the plan.
     for node in Set(plan.nodes + ((try? Files.list(directory.path + "/nodes")) ?? [])) {
       do throws(HostFailure) {
-        try NodeDirectory(directory.node(node)).removeContainerLogs()
+        try NodeDirectory(directory.nodePath(node)).removeContainerLogs()
       } catch {
         printError("Warning: \(error.message)")
       }
@@ -165,16 +165,16 @@ struct ClusterStop {
       }
     }
     for dataDirectory in data {
-      steps.done(keepsData ? "data kept" : "data deleted", dataDirectory)
+      steps.printStep(keepsData ? "data kept" : "data deleted", dataDirectory)
     }
     if keepsData, !data.isEmpty { return }
     guard retained.isEmpty else {
-      return steps.done(
+      return steps.printStep(
         "purge", "removed the cluster's files from \(directory.path); other files were kept")
     }
-    if isMountOrLink { return steps.done("purge", "\(directory.path) emptied") }
+    if isMountOrLink { return steps.printStep("purge", "\(directory.path) emptied") }
     try Files.removeDirectory(directory.path)
-    steps.done("purge", "\(directory.path) removed")
+    steps.printStep("purge", "\(directory.path) removed")
   }
 
   private static func remove(_ path: String, except retained: [String]) throws(Errno) {

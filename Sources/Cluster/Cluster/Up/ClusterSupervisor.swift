@@ -24,7 +24,7 @@ final class ClusterSupervisor {
   private let network: NetworkMonitor
   private let backups: BackupTimer
   private let heartbeat: SupervisorHeartbeat
-  private let status: StatusSockets
+  private let status: StatusSocketServer
   private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private let host: CoreHost<ProcessSupervision>
@@ -70,7 +70,7 @@ final class ClusterSupervisor {
     network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
     backups = BackupTimer(directory: directory, loop: loop, logger: logger)
     heartbeat = SupervisorHeartbeat(directory: directory)
-    status = StatusSockets(directory: directory, loop: loop, logger: logger)
+    status = StatusSocketServer(directory: directory, loop: loop, logger: logger)
     host = CoreHost(ProcessSupervision(), on: loop)
     do throws(Errno) {
       system = try ClusterProcesses(directory: directory)
@@ -78,7 +78,7 @@ final class ClusterSupervisor {
       try Files.makeDirectories(directory.logs)
       lock = try Files.open(directory.superviseLock, [.write, .create], mode: 0o600)
       bootID = try HostIdentity.bootID()
-      try Self.acquire(lock)
+      try Self.acquireLock(lock)
       guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
       try lock.truncate(to: 0)
       try lock.write(identity.line, at: 0)
@@ -90,7 +90,7 @@ final class ClusterSupervisor {
 
   /// Acquires the lock, or throws `wouldBlock` if another supervisor holds it. Commands briefly
   /// take a shared lock to check for a supervisor, so this waits for them.
-  private static func acquire(_ lock: borrowing FileDescriptor) throws(Errno) {
+  private static func acquireLock(_ lock: borrowing FileDescriptor) throws(Errno) {
     let deadline = Machine.now() + .seconds(10)
     var timer = try Epoll()
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
@@ -102,7 +102,7 @@ final class ClusterSupervisor {
 
   /// Serves until SIGTERM.
   func run() throws(Failure) {
-    heartbeat.record()
+    heartbeat.write()
     do throws(Errno) {
       signals = try SignalSource([.child, .terminate, .interrupt, .hangUp], loop: loop) {
         [weak self] in
@@ -114,33 +114,33 @@ final class ClusterSupervisor {
           self?.reloadTable()
         }
         self?.startSuccessors()
-        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) { self?.grantKeys() }
-        if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.check() }
+        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) { self?.restoreKeyOwnership() }
+        if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.spawnScheduledBackup() }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
-          self?.firewall.check()
+          self?.firewall.checkAllTables()
           self?.network.invalidate()
           self?.updatePodRoutes()
         }
       }
-      _ = try watch.add(directory.run)
-      if Files.exists(directory.pki) { _ = try watch.add(directory.pki) }
+      _ = try watch.addWatch(directory.run)
+      if Files.exists(directory.pki) { _ = try watch.addWatch(directory.pki) }
       self.watch = watch
     } catch {
       throw .system("watch \(directory.run)", error)
     }
     host.setEffectHandler { [weak self] in self?.perform($0) }
-    status.maintain()
+    status.listenAndKillTimedOut()
     try readTable()
     updatePodRoutes()
     network.start()
     let grants = loop.scheduleRepeating(every: Self.repairInterval) { [self] in
-      grantKeys()
-      status.maintain()
+      restoreKeyOwnership()
+      status.listenAndKillTimedOut()
     }
     let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
     let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
     let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
-    let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.record)
+    let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.write)
     loop.run { isStopping }
     grants.cancel()
     heartbeats.cancel()
@@ -169,13 +169,13 @@ final class ClusterSupervisor {
 
   /// Restores the ownership of keys, because a key that a user or an earlier release has replaced
   /// belongs to root.
-  private func grantKeys() {
+  private func restoreKeyOwnership() {
     for row in rows {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
-        (try? system.user(of: row.name)) == files.user.id
+        (try? system.userID(of: row.name)) == files.user.id
       else { continue }
       do throws(Errno) {
-        try files.grantKeys()
+        try files.grantKeyOwnership()
       } catch {
         logger.warn(
           "failed to give a component access to its keys", ["process": row.name, "error": error])
@@ -188,7 +188,7 @@ final class ClusterSupervisor {
       do throws(Errno) {
         try logs.rotate(name)
       } catch {
-        logger.warn("failed to rotate a log", ["path": directory.log(of: name), "error": error])
+        logger.warn("failed to rotate a log", ["path": directory.logFile(of: name), "error": error])
       }
     }
   }
@@ -205,7 +205,7 @@ final class ClusterSupervisor {
 
   private func handleSignal(_ signal: Signal) {
     if signal == .child {
-      reap()
+      reapChildren()
     } else if signal == .hangUp {
       execNewProgram()
     } else {
@@ -260,7 +260,7 @@ final class ClusterSupervisor {
     for row in table.rows where !row.isPod {
       if processes[row.name] == nil {
         processes[row.name] = SupervisedProcess(row: row)
-        adopt(row.name)
+        adoptProcess(row.name)
         host.enqueue(.added(row.name, pid: processes[row.name]?.pid))
       } else {
         // A changed command takes effect at the next start.
@@ -275,10 +275,10 @@ final class ClusterSupervisor {
   }
 
   /// Adopted processes and predecessors may be children too.
-  private func reap() {
+  private func reapChildren() {
     do throws(Errno) {
-      while let (pid, exit) = try Process.pollAny() {
-        status.childExited(pid)
+      while let (pid, exit) = try Process.reapAnyExitedChild() {
+        status.handleChildExit(pid)
         for (name, process) in processes where process.pid == pid && process.watcher == nil {
           logger.warn("process exited", ["process": name, "status": exit.shellCode])
           let requestsRestart = exit.shellCode == StoreProcess.restartExitCode
@@ -301,7 +301,7 @@ final class ClusterSupervisor {
   /// A command requests a successor by renaming a process's PID file to that of its predecessor.
   private func startSuccessors() {
     for name in processes.keys
-    where Files.exists(directory.predecessor(of: name))
+    where Files.exists(directory.predecessorPIDFile(of: name))
       && !Files.exists(directory.pidFile(of: name))
     {
       host.enqueue(.successorRequested(name))
@@ -313,7 +313,7 @@ final class ClusterSupervisor {
   private func perform(_ effect: ProcessSupervision.Effect) {
     switch effect {
     case .start(let name):
-      start(name)
+      startProcess(name)
       host.enqueue(.started(name, pid: processes[name]?.pid))
     case .inspect(let name, let pid):
       withProcess(name, pid) { process throws(Errno) in
@@ -330,7 +330,7 @@ final class ClusterSupervisor {
           ["process": name, "pid": pid, "reason": reason.rawValue])
         try system.signal(process, .kill)
       }
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     }
   }
 
@@ -349,8 +349,8 @@ final class ClusterSupervisor {
   // MARK: - Starting
 
   /// Adopts the process in the PID file, if it is running.
-  private func adopt(_ name: String) {
-    guard let identity = ProcessIdentity.read(directory.pidFile(of: name)) else { return }
+  private func adoptProcess(_ name: String) {
+    guard let identity = ProcessIdentity.readPIDFile(directory.pidFile(of: name)) else { return }
     do throws(Errno) {
       guard try identity.isAlive(boot: bootID) else { return }
       let watcher = try ProcessWatcher(pid: identity.pid, loop: loop) { [weak self] in
@@ -362,7 +362,7 @@ final class ClusterSupervisor {
       processes[name]?.pid = identity.pid
       processes[name]?.watcher = watcher
       logger.info("process adopted", ["process": name, "pid": identity.pid])
-      try logs.recover(name)
+      try logs.resumePausedWriters(name)
     } catch {
       if error != .noProcess {
         logger.error(
@@ -372,7 +372,7 @@ final class ClusterSupervisor {
     }
   }
 
-  private func start(_ name: String) {
+  private func startProcess(_ name: String) {
     guard let row = processes[name]?.row else { return }
     processes[name]?.watcher?.cancel()
     processes[name] = SupervisedProcess(row: row)
@@ -386,12 +386,12 @@ final class ClusterSupervisor {
       // `KEELSON_` variables of the caller of `up`.
       specification.environment = try ProxyEnvironment(directory: directory)
         .applied(to: Machine.environment.filter { !$0.hasPrefix("KEELSON_") })
-      if let old = ProcessIdentity.read(directory.predecessor(of: name)),
+      if let old = ProcessIdentity.readPIDFile(directory.predecessorPIDFile(of: name)),
         try old.isAlive(boot: bootID)
       {
         specification.environment?.append("KEELSON_TAKE_OVER=\(old.pid)")
       }
-      let gated = try GatedProcess(specification)
+      let gated = try PausedChildProcess(specification)
       let pid = gated.pid
       guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
       let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: bootID)

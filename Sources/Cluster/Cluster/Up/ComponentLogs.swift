@@ -17,7 +17,7 @@ struct ComponentLogs {
 
   /// Opens the log for a process that is about to start.
   func open(_ name: String) throws(Errno) -> FileDescriptor {
-    let path = processes.directory.log(of: name)
+    let path = processes.directory.logFile(of: name)
     if try Self.isFull(path), try writers(of: name).isEmpty {
       try Files.rename(path, to: path + ".1")
     }
@@ -26,7 +26,7 @@ struct ComponentLogs {
 
   /// Rotates the log if it is full. If its process does not pause in time, nothing changes.
   func rotate(_ name: String) throws(Errno) {
-    let path = processes.directory.log(of: name)
+    let path = processes.directory.logFile(of: name)
     let temporaryPath = path + ".1.new"
     guard try Self.isFull(path) else { return }
     let log = try Files.open(path, [.read, .write])
@@ -36,10 +36,10 @@ struct ComponentLogs {
     try copy.sync()
     // A process that was already stopped must stay stopped.
     let running = try writers(of: name).filter { $0.state != "T" }
-    try Files.open(pauseMarker(name), [.write, .create], mode: 0o600).close()
+    try Files.open(pauseMarkerPath(name), [.write, .create], mode: 0o600).close()
     defer {
       for process in running { try? processes.signal(process, .continue) }
-      try? Files.remove(pauseMarker(name))
+      try? Files.remove(pauseMarkerPath(name))
     }
     guard try pause(running) else { return }
     try Self.copyRemainder(of: log, to: copy)
@@ -48,13 +48,13 @@ struct ComponentLogs {
   }
 
   /// Resumes a process that an earlier supervisor paused before it was killed.
-  func recover(_ name: String) throws(Errno) {
-    guard Files.exists(pauseMarker(name)) else { return }
+  func resumePausedWriters(_ name: String) throws(Errno) {
+    guard Files.exists(pauseMarkerPath(name)) else { return }
     for process in try writers(of: name) { try processes.signal(process, .continue) }
-    try Files.remove(pauseMarker(name))
+    try Files.remove(pauseMarkerPath(name))
   }
 
-  private func pauseMarker(_ name: String) -> String { "\(processes.directory.run)/\(name).paused" }
+  private func pauseMarkerPath(_ name: String) -> String { "\(processes.directory.run)/\(name).paused" }
 
   private func writers(of name: String) throws(Errno) -> [ProcessStatus] {
     [try processes.process(name), try processes.predecessor(of: name)].compactMap(\.self)

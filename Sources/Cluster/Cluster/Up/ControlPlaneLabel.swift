@@ -15,20 +15,20 @@ struct ControlPlaneLabel {
   private static let key = "node-role.kubernetes.io/control-plane"
 
   /// Waits for the Node, and adds the label if it is missing.
-  func add(toNode name: String, _ access: ObjectAccess) async throws {
+  func add(toNode name: String, _ access: DirectObjectClient) async throws {
     let key = ObjectKey(.node, name: name)
     try await loop.pollUntil(within: .seconds(20)) {
       CommandError(
         "timed out waiting for the Node \(name) to be registered",
         advice: "run 'keelson up' on this host to finish the setup")
     } _: { () -> Bool? in
-      let view = try await access.view(of: [key])
+      let view = try await access.readView(of: [key])
       // An earlier write would conflict with the first update of the status.
       guard let node = view[key], node.json["status"]?["addresses"] != nil else { return nil }
       guard node.meta.labels[Self.key] == nil else { return true }
       var labeled = node.json
-      labeled.edit("metadata") { $0.edit("labels") { $0[Self.key] = "" } }
-      var context = ObjectAccess.context()
+      labeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = "" } }
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try access.registry.transaction(
         for: Step([.update(from: node, to: labeled)]), in: view, context: &context)
       return try await access.commit(transaction) ? true : nil
@@ -37,13 +37,13 @@ struct ControlPlaneLabel {
 
   /// Adds the label whenever this host's Node is registered again. Returns nil immediately if the
   /// Node needs no label, and zero when the store's members have changed.
-  func maintain(in directory: ClusterDirectory) async throws -> Duration? {
+  func ensureLabel(in directory: ClusterDirectory) async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
       return nil
     }
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    try await store.closing {
+    try await store.closingAfter {
       let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
       let found = try await store.client.range(RangeRequest(key: key))
       var request = WatchCreateRequest(key: key, startRevision: (found.header?.revision ?? 0) + 1)
@@ -51,7 +51,7 @@ struct ControlPlaneLabel {
       var batches = store.client.watch(request).makeAsyncIterator()
       var isNew = !found.kvs.isEmpty
       repeat {
-        if isNew { try await add(toNode: name, ObjectAccess(client: store.client)) }
+        if isNew { try await add(toNode: name, DirectObjectClient(client: store.client)) }
         guard let batch = try await batches.next(isolation: #isolation) else { return }
         isNew = batch.events.contains { $0.kv?.version == 1 }
       } while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints
@@ -60,14 +60,14 @@ struct ControlPlaneLabel {
   }
 
   /// Removes the label from the Node, if it exists.
-  func remove(fromNode name: String, _ access: ObjectAccess) async throws {
+  func remove(fromNode name: String, _ access: DirectObjectClient) async throws {
     let key = ObjectKey(.node, name: name)
     while true {
-      let view = try await access.view(of: [key])
+      let view = try await access.readView(of: [key])
       guard let node = view[key], node.meta.labels[Self.key] != nil else { return }
       var unlabeled = node.json
-      unlabeled.edit("metadata") { $0.edit("labels") { $0[Self.key] = nil } }
-      var context = ObjectAccess.context()
+      unlabeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = nil } }
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try access.registry.transaction(
         for: Step([.update(from: node, to: unlabeled)]), in: view, context: &context)
       if try await access.commit(transaction) { return }
@@ -80,7 +80,7 @@ struct ControlPlaneLabel {
     guard plan.membership == nil, let name = plan.nodes.first else { return }
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     do {
-      try await add(toNode: name, ObjectAccess(client: client))
+      try await add(toNode: name, DirectObjectClient(client: client))
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       printError("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")

@@ -6,7 +6,7 @@ import Objects
 import StoreClient
 
 /// The candidates of the control plane's leader elections, read from `/election/`.
-struct Elections {
+struct LeaderElections {
   private struct Candidate {
     let reconciler: String
     let identity: String
@@ -18,11 +18,11 @@ struct Elections {
   private var host: Host?
 
   static func read(_ client: StoreClient, on host: Host? = nil) async throws(StoreError)
-    -> Elections
+    -> LeaderElections
   {
-    let prefix = Collection.candidates.prefix
+    let prefix = KeyCollection.candidates.prefix
     let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
-    var elections = Elections()
+    var elections = LeaderElections()
     elections.host = host
     for kv in try await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs {
       guard case .candidate(let reconciler, _)? = StoreKey(kv.key) else { continue }
@@ -47,7 +47,7 @@ struct Elections {
   }
 
   /// Returns the names of the elections in which this process is the oldest candidate.
-  func ledReconcilers(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
+  func reconcilersLedBy(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return leaders.filter { $0.identity == identity }.map(\.reconciler)
   }
@@ -62,7 +62,7 @@ struct Elections {
   var summaries: [(identity: String, state: String)] {
     let led = Dictionary(grouping: leaders, by: \.identity)
     return Set(candidates.map(\.identity)).sorted().map {
-      ($0, ClusterStatus.state(leading: led[$0]?.map(\.reconciler) ?? []))
+      ($0, ClusterStatus.leadershipText(leading: led[$0]?.map(\.reconciler) ?? []))
     }
   }
 

@@ -23,19 +23,19 @@ struct GracefulStop {
       .filter { try plan.membership != nil || !processes.podSupervisors(of: $0).isEmpty }
     guard !nodes.isEmpty, gracePeriod > .zero else { return }
     let seconds = min(Int(gracePeriod.components.seconds), DisruptionSettings.graceSecondsLimit)
-    var request = NodeShutdown(
-      id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.bootID(), graceSeconds: seconds,
+    var request = NodeShutdownRequest(
+      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(), graceSeconds: seconds,
       criticalGraceSeconds: min(seconds, 30))
     request.preservesPods = true
     request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }
     do {
-      let all = nodes.map { ShutdownFiles(NodeDirectory(directory.node($0))) }
+      let all = nodes.map { ShutdownFiles(NodeDirectory(directory.nodePath($0))) }
       // A request of `keelson node shutdown` stays in effect.
       for files in all where (try? files.activeRequest())?.preservesPods != false {
-        try files.request(request)
+        try files.writeRequest(request)
       }
       for files in all { try await wait(for: files) }
-      steps.done("containers", "stopped gracefully")
+      steps.printStep("containers", "stopped gracefully")
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       printError("Warning: stopping the pods without their hooks and grace periods: \(reason)")
@@ -45,14 +45,14 @@ struct GracefulStop {
   /// Cancels the request of a `keelson down` that was interrupted.
   func cancel() throws {
     for node in plan.nodes {
-      let files = ShutdownFiles(NodeDirectory(directory.node(node)))
-      if (try? files.activeRequest())?.preservesPods == true { try files.cancel() }
+      let files = ShutdownFiles(NodeDirectory(directory.nodePath(node)))
+      if (try? files.activeRequest())?.preservesPods == true { try files.cancelRequest() }
     }
   }
 
   private func wait(for files: ShutdownFiles) async throws {
     guard let request = try files.activeRequest() else { return }
-    func wait(for goal: [NodeShutdown.Progress], within limit: Duration, _ failure: String)
+    func wait(for goal: [NodeShutdownRequest.Progress], within limit: Duration, _ failure: String)
       async throws
     {
       try await loop.pollUntil(within: limit, { CommandError(failure) }) { () -> Bool? in

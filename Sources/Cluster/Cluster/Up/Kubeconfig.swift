@@ -17,8 +17,8 @@ struct Kubeconfig {
 
   /// Returns a self-contained kubeconfig that can be copied elsewhere. It contains the
   /// administrator's private key.
-  static func of(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno) -> Kubeconfig {
-    let caData = try data(plan.caBundlePath(.api, in: directory))
+  static func makeSelfContained(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno) -> Kubeconfig {
+    let caData = try base64Contents(plan.caBundlePath(.api, in: directory))
     let clusters = servers(of: plan).map { server -> JSONValue in
       let cluster: JSONValue = [
         "certificate-authority-data": .string(caData), "server": .string(server.url),
@@ -30,8 +30,8 @@ struct Kubeconfig {
       return ["context": context, "name": .string(server.name)]
     }
     let user: JSONValue = [
-      "client-certificate-data": .string(try data(directory.certificate("api/kubernetes-admin"))),
-      "client-key-data": .string(try data(directory.key("api/kubernetes-admin"))),
+      "client-certificate-data": .string(try base64Contents(directory.certificateFile("api/kubernetes-admin"))),
+      "client-key-data": .string(try base64Contents(directory.privateKeyFile("api/kubernetes-admin"))),
     ]
     return Kubeconfig(value: [
       "apiVersion": "v1", "kind": "Config", "clusters": .array(clusters),
@@ -53,7 +53,7 @@ struct Kubeconfig {
       + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
   }
 
-  private static func data(_ file: String) throws(Errno) -> String {
+  private static func base64Contents(_ file: String) throws(Errno) -> String {
     Base64.encode(try Files.read(file))
   }
 
@@ -122,17 +122,17 @@ struct Kubeconfig {
 
   /// Returns the configuration with `name` in place of `keelson` in all of its names.
   func renamed(to name: String) -> Kubeconfig {
-    func rename(_ old: inout JSONValue?) {
+    func replaceNamePrefix(_ old: inout JSONValue?) {
       if let suffix = old?.string?.removingPrefix(Self.name) { old = .string(name + suffix) }
     }
     var result = value.object ?? JSONObject()
-    rename(&result["current-context"])
+    replaceNamePrefix(&result["current-context"])
     for list in Self.lists {
       let entries = (value[list]?.array ?? []).map { original -> JSONValue in
         var entry = original.object ?? JSONObject()
-        rename(&entry["name"])
+        replaceNamePrefix(&entry["name"])
         for field in ["cluster", "user"] where list == "contexts" {
-          entry.edit("context") { rename(&$0[field]) }
+          entry.editMember("context") { replaceNamePrefix(&$0[field]) }
         }
         return .object(entry)
       }
@@ -151,7 +151,7 @@ struct Kubeconfig {
         if let index = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
           var entry = entry.object ?? JSONObject()
           if let namespace = entries[index]["context"]?["namespace"] {
-            entry.edit("context") { $0["namespace"] = namespace }
+            entry.editMember("context") { $0["namespace"] = namespace }
           }
           entries[index] = .object(entry)
         } else {

@@ -10,12 +10,12 @@ struct KubeconfigFile {
   let path: String
 
   /// Throws if `merge` would fail to read the file. Call it before anything is started.
-  func check() throws {
+  func requireReadable() throws {
     _ = try read()
   }
 
   private func read() throws -> (text: Bytes, config: Kubeconfig) {
-    let target = try target()
+    let target = try targetPath()
     let text = Files.exists(target) ? try Files.read(target) : Bytes()
     do throws(Kubeconfig.Failure) {
       return (text, try Kubeconfig(decoding: text))
@@ -29,7 +29,7 @@ struct KubeconfigFile {
   /// Adds a cluster, and replaces the file atomically. Comments are lost, as with `kubectl config`.
   /// Returns a message for the user.
   func merge(_ addition: Kubeconfig) throws -> String {
-    let target = try target()
+    let target = try targetPath()
     let exists = Files.exists(target)
     let mode = exists ? try Files.status(target).mode & 0o777 : 0o600
     let before = try read()
@@ -49,7 +49,7 @@ struct KubeconfigFile {
 
   /// Returns the file to replace. For a symbolic link, that is its final target, so that every
   /// link is preserved.
-  private func target() throws(Errno) -> String {
+  private func targetPath() throws(Errno) -> String {
     var target = path
     // A cycle of links does not count as an existing file.
     while Files.exists(target), try Files.status(target, followLinks: false).kind == .link {

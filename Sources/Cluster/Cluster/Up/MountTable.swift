@@ -5,7 +5,7 @@ import Linux
 
 /// Checks that prevent writes to the root file system while the intended file system is not
 /// mounted.
-enum MountTable {
+enum MountChecks {
   /// Throws if /etc/fstab has a file system for the path that is not mounted.
   static func requireMounted(_ path: String, for operation: String) throws {
     let table = FileSystemTable((try? Files.read("/etc/fstab").text) ?? "")

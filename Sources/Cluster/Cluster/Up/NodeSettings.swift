@@ -17,10 +17,10 @@ struct NodeSettings: Hashable, JSONRecord {
   /// Combines the cluster's agent flags with those of a joining host, which take precedence. Labels
   /// and taints describe one host, so they are not inherited.
   mutating func inheritAgentFlags(overriddenBy hostFlags: [String]) {
-    func name(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
+    func flagName(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
     let excluded =
-      hostFlags.map(name) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
-    agentFlags = agentFlags.filter { !excluded.contains(name($0)) } + hostFlags
+      hostFlags.map(flagName) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
+    agentFlags = agentFlags.filter { !excluded.contains(flagName($0)) } + hostFlags
   }
 
   static let jsonDefaults = NodeSettings()

@@ -6,13 +6,13 @@ import Linux
 extension ProcessSample {
   init(of process: ProcessStatus) throws(Errno) {
     let lines = try Files.read("/proc/\(process.pid)/status").text.split(byte: "\n")
-    func hasProbe(in field: String) -> Bool {
+    func hasProbeSignal(in field: String) -> Bool {
       let mask = lines.lazy.compactMap { $0.removingPrefix(field + ":\t") }.first
       let bits = mask.flatMap { UInt64($0, radix: 16) } ?? 0
       return bits >> UInt64(LivenessProbe.signal.number - 1) & 1 == 1
     }
-    let probe: Probe =
-      if !hasProbe(in: "SigBlk") { .unsupported } else if hasProbe(in: "ShdPnd") { .pending } else {
+    let probe: LivenessProbeState =
+      if !hasProbeSignal(in: "SigBlk") { .unsupported } else if hasProbeSignal(in: "ShdPnd") { .pending } else {
         .idle
       }
     // The other threads matter only if the main thread does not respond.

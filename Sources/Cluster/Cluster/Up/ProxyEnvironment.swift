@@ -17,19 +17,19 @@ struct ProxyEnvironment {
   /// the variables.
   func save(replacesAll: Bool) throws -> Bool {
     let current = Machine.environment.filter(Self.isProxyVariable).sorted()
-    guard replacesAll || !current.isEmpty, try current != saved() else { return false }
+    guard replacesAll || !current.isEmpty, try current != savedVariables() else { return false }
     try Files.update(path, to: Bytes(current.joined(separator: "\0")))
     return true
   }
 
   /// Returns an environment in which the saved variables replace all proxy variables.
   func applied(to environment: [String]) throws(Errno) -> [String] {
-    guard let saved = try saved() else { return environment }
+    guard let saved = try savedVariables() else { return environment }
     return environment.filter { !Self.isProxyVariable($0) } + saved
   }
 
   /// Returns nil if an earlier release started the host's components.
-  private func saved() throws(Errno) -> [String]? {
+  private func savedVariables() throws(Errno) -> [String]? {
     guard Files.exists(path) else { return nil }
     return try Files.read(path).text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)
   }

@@ -41,8 +41,8 @@ struct ReadinessProbe: Sendable {
     throws(CryptoError)
   {
     let administrator = TLSCredentials(
-      certificateFile: directory.certificate("api/kubernetes-admin"),
-      privateKeyFile: directory.key("api/kubernetes-admin"))
+      certificateFile: directory.certificateFile("api/kubernetes-admin"),
+      privateKeyFile: directory.privateKeyFile("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
         administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
@@ -64,8 +64,8 @@ struct ReadinessProbe: Sendable {
   }
 
   /// `check` is the path of a single check, such as `/etcd`.
-  func state(of server: ClusterAPIServer, check: String = "") async -> ProcessReadiness {
-    await state(at: server.url, path: "/readyz" + check)
+  func readiness(of server: ClusterAPIServer, check: String = "") async -> ProcessReadiness {
+    await readiness(at: server.url, path: "/readyz" + check)
   }
 
   /// Reads from an API server's metrics the faults that do not affect its readiness.
@@ -73,31 +73,31 @@ struct ReadinessProbe: Sendable {
     unreadableKeys: Int, isHistoryFailing: Bool
   ) {
     let lines = try await get(URL(server.url + "/metrics")).body.text.split(byte: "\n")
-    func value(_ name: String) -> Int {
+    func metricValue(_ name: String) -> Int {
       lines.lazy.compactMap { $0.removingPrefix(name + " ") }.first.flatMap { Int($0) } ?? 0
     }
-    return (value("keelson_apiserver_unreadable_keys"), value("keelson_history_failing") > 0)
+    return (metricValue("keelson_apiserver_unreadable_keys"), metricValue("keelson_history_failing") > 0)
   }
 
-  func state(
+  func readiness(
     of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
   ) async throws -> ProcessReadiness {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge, the request would go to the default gateway.
-    if let bridge = network.bridge, try bridge.owner() != .thisCluster {
+    if let bridge = network.bridge, try bridge.lookUpOwner() != .thisCluster {
       return .unreachable("the network bridge is missing; run 'keelson up' to recreate it")
     }
-    return await state(at: "http://\(daemon.health)")
+    return await readiness(at: "http://\(daemon.health)")
   }
 
   /// Whether a controller manager or scheduler responds at all.
   func liveness(of component: ClusterComponent) async -> ProcessReadiness {
-    await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
+    await readiness(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
   }
 
   /// Whether a request times out. A refused connection does not count, because a sidecar may be
   /// starting, or its user may have chosen another port.
-  func timesOut(at origin: String) async -> Bool {
+  func doesTimeOut(at origin: String) async -> Bool {
     do {
       _ = try await get(URL(origin + "/readyz"))
       return false
@@ -107,7 +107,7 @@ struct ReadinessProbe: Sendable {
     }
   }
 
-  private func state(at origin: String, path: String = "/readyz") async -> ProcessReadiness {
+  private func readiness(at origin: String, path: String = "/readyz") async -> ProcessReadiness {
     do {
       let response = try await get(URL(origin + path))
       return response.status == .ok ? .ready : .notReady(response.body.text)

@@ -8,9 +8,9 @@ enum ServiceCgroup {
 
   /// Moves a cluster that was started from a login into the unit. At a reboot, systemd would
   /// otherwise stop its processes with that session, before the unit stops the pods.
-  static func adopt(clusterOf supervisor: Int32) {
-    guard let unitCgroup = path(of: "self"), unitCgroup.hasSuffix(bytes: ".service"),
-      let loginCgroup = path(of: "\(supervisor)"), loginCgroup != unitCgroup,
+  static func adoptProcesses(clusterOf supervisor: Int32) {
+    guard let unitCgroup = cgroupPath(of: "self"), unitCgroup.hasSuffix(bytes: ".service"),
+      let loginCgroup = cgroupPath(of: "\(supervisor)"), loginCgroup != unitCgroup,
       let members = try? Files.read("\(root)\(loginCgroup)/cgroup.procs").text
     else { return }
     for pid in members.split(byte: "\n") {
@@ -24,7 +24,7 @@ enum ServiceCgroup {
   }
 
   /// Returns nil without cgroup v2.
-  private static func path(of process: String) -> String? {
+  private static func cgroupPath(of process: String) -> String? {
     (try? Files.read("/proc/\(process)/cgroup").text)?.split(byte: "\n")
       .compactMap { $0.removingPrefix("0::") }.first.map { String($0) }
   }

@@ -34,23 +34,23 @@ extension ClusterPlan {
   ) -> (endpoints: [String], credentials: StoreCredentials) {
     let leaf =
       roles.isServer
-      ? LeafCertificateSpec.root : LeafCertificateSpec.storeClient(ofNode: nodes[0], in: self)
+      ? LeafCertificateSpec.root : LeafCertificateSpec.storeClientSpec(ofNode: nodes[0], in: self)
     let credentials = StoreCredentials(
       trustedCAs: caBundlePath(leaf.domain, in: directory),
-      certificate: directory.certificate(leaf.name),
-      key: directory.key(leaf.name))
-    return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
+      certificate: directory.certificateFile(leaf.name),
+      key: directory.privateKeyFile(leaf.name))
+    return (roles.isServer ? endpoints : storeEndpointsForNodes(from: .loopback), credentials)
   }
 
   /// Returns the contents of `client.json`, which other commands on this host read to connect to
   /// the store.
-  func clientFile(directory: ClusterDirectory) -> Bytes {
+  func clientFileContents(directory: ClusterDirectory) -> Bytes {
     let (endpoints, credentials) = storeAccess(in: directory)
     var roles = JSONObject()
     for role in ClusterComponent.Role.allCases {
-      guard let leaf = LeafCertificateSpec.sidecar(role, in: self) else { continue }
+      guard let leaf = LeafCertificateSpec.sidecarSpec(role, in: self) else { continue }
       roles[role.rawValue] = [
-        "cert": .string(directory.certificate(leaf.name)), "key": .string(directory.key(leaf.name)),
+        "cert": .string(directory.certificateFile(leaf.name)), "key": .string(directory.privateKeyFile(leaf.name)),
       ]
     }
     let value: JSONValue = [

@@ -5,12 +5,12 @@ import StoreClient
 
 /// Prints the store's active alarms, each with its fix.
 enum StoreAlarms {
-  static func text(_ members: [MemberHealth], startCommand: String) -> String {
+  static func alarmsText(_ members: [MemberHealth], startCommand: String) -> String {
     StoreHealth(members: members, startCommand: startCommand).alarms.map { "\n" + $0.text }.joined()
   }
 
   /// Runs `body`. If it fails, prints the active alarms, which are the likely cause.
-  static func explainingFailure(_ access: StoreAccess, _ body: () async throws -> Void) async throws
+  static func withAlarmsOnFailure(_ access: StoreAccess, _ body: () async throws -> Void) async throws
   {
     do {
       try await body()
@@ -20,7 +20,7 @@ enum StoreAlarms {
       // Callers report an unreachable store themselves.
       if let status = try? await client.status() { member.update(from: status) }
       await client.close()
-      let alarms = text([member], startCommand: access.plan.startCommand)
+      let alarms = alarmsText([member], startCommand: access.plan.startCommand)
       if !alarms.isEmpty { printError(alarms) }
       throw error
     }

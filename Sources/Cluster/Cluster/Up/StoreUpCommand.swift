@@ -7,7 +7,7 @@ extension Command {
   public static let storeUp = Command(
     "up", summary: "Start only the etcd-compatible store (three members by default)."
   ) {
-    var flags = FlagSet.ofCluster("keelson store up")
+    var flags = FlagSet.forClusterCommand("keelson store up")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     flags.declare(
@@ -21,7 +21,7 @@ extension Command {
         let directory = try ClusterDirectory(clusterPath(values))
         let steps = StepPrinter()
         let start = ClusterStart(
-          directory: directory, loop: loop, options: try .ofStore(values), steps: steps)
+          directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps)
         let plan: ClusterPlan
         if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
           !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()
@@ -31,12 +31,12 @@ extension Command {
           printOutput("The store is already running as part of the cluster in \(directory.path):")
         } else {
           plan = try await start.run()
-          steps.heading("Store ready in \(formatSeconds(steps.elapsed)) s:")
+          steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s:")
         }
         printOutput(
           try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
-        printOutput(try storeHints(plan, directory))
-        return try recordSupervisor(of: directory, values)
+        printOutput(try storeCommandExamples(plan, directory))
+        return try writeSupervisorPIDFile(of: directory, values)
       }
     }
   }
@@ -45,7 +45,7 @@ extension Command {
   public static let storeDown = Command(
     "down", summary: "Stop a store started by 'store up'; its data is kept by default."
   ) {
-    var flags = FlagSet.ofCluster("keelson store down")
+    var flags = FlagSet.forClusterCommand("keelson store down")
     flags.declare(
       "purge", .boolean,
       help: "also delete the cluster directory, including the data and certificates")
@@ -97,7 +97,7 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
 }
 
 /// Returns example commands for the store in `directory`.
-private func storeHints(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
+private func storeCommandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
   let program = try programCommand(for: directory)
   return """
 

@@ -12,7 +12,7 @@ extension Command {
     "up", aliases: ["start"],
     summary: "Start a cluster on this host, or restart its stopped components."
   ) {
-    var flags = FlagSet.ofCluster("keelson up")
+    var flags = FlagSet.forClusterCommand("keelson up")
     ClusterOptions.declare(in: &flags)
     HostChangeOptions.declare(in: &flags)
     flags.declare(
@@ -35,7 +35,7 @@ extension Command {
       "force-new-cluster", .boolean,
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
-    flags.declareServer()
+    flags.declareServerFlag()
     flags.declare(
       "ignore-restore", .boolean,
       help: "start with this host's own data although the cluster was restored on another host")
@@ -58,7 +58,7 @@ extension Command {
           change: try HostChangeOptions(values))
         let userKubeconfig =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
-        try userKubeconfig?.check()
+        try userKubeconfig?.requireReadable()
         let ingress = start.options.ingress
         if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory),
           !plan.isStoreOnly
@@ -66,25 +66,25 @@ extension Command {
           try plan.requireControlPlane()
         }
         if ingress != nil, !start.waits {
-          throw BadFlag("--ingress cannot be combined with --no-wait")
+          throw InvalidFlagError("--ingress cannot be combined with --no-wait")
         }
-        if values.boolean("ignore-restore") { try directory.ignoreRestore() }
-        try await Reconnection(directory: directory, loop: loop).run(values, start: &start)
+        if values.boolean("ignore-restore") { try directory.ignoreRestoreConflict() }
+        try await ServerReconnection(directory: directory, loop: loop).run(values, start: &start)
         let plan = try await start.run()
         try await ingress?.apply(
           in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
         if let userKubeconfig {
           let kubeconfig = try directory.withFilesLocked {
-            try Kubeconfig.of(plan, directory: directory)
+            try Kubeconfig.makeSelfContained(plan, directory: directory)
           }
-          steps.done("kubeconfig", try userKubeconfig.merge(kubeconfig))
+          steps.printStep("kubeconfig", try userKubeconfig.merge(kubeconfig))
         }
-        guard start.waits else { return try recordSupervisor(of: directory, values) }
+        guard start.waits else { return try writeSupervisorPIDFile(of: directory, values) }
         if values.boolean("demo") {
-          try await Demo(plan: plan, directory: directory, loop: loop, steps: steps).run()
+          try await ClusterDemo(plan: plan, directory: directory, loop: loop, steps: steps).run()
         }
         try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
-        return try recordSupervisor(of: directory, values)
+        return try writeSupervisorPIDFile(of: directory, values)
       }
     }
   }
@@ -94,11 +94,11 @@ extension Command {
   ) async throws {
     let usesContainers = !plan.nodes.isEmpty && plan.nodeSettings.runtime == .containers
     let failure = usesContainers ? NodeDirectory(directory.path).containerSupportError() : nil
-    steps.heading(
+    steps.printHeading(
       "Cluster \(failure == nil ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s:")
     printOutput(
       try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
-    if plan.roles.contains(.controlPlane) { printOutput(try hints(plan, directory)) }
+    if plan.roles.contains(.controlPlane) { printOutput(try commandExamples(plan, directory)) }
     guard let failure else { return }
     printError(
       """
@@ -113,7 +113,7 @@ extension Command {
   public static let down = Command(
     "down", aliases: ["stop"], summary: "Stop the cluster; keep its data unless --purge is given."
   ) {
-    var flags = FlagSet.ofCluster("keelson down")
+    var flags = FlagSet.forClusterCommand("keelson down")
     flags.declare(
       "purge", .boolean,
       help: "also delete the cluster directory, including the store's data, keys and volumes")
@@ -140,21 +140,21 @@ extension Command {
       try stop.run()
       guard values.boolean("purge") else { return 0 }
       try stop.purge(namedAs: clusterPath(values))
-      directory.setUsed(false)
+      directory.setUsedMarker(false)
       return 0
     }
   }
 }
 
 /// Writes `--pid-file`, and returns the exit code of `up`.
-func recordSupervisor(of directory: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
+func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
   guard let pid = try ClusterProcesses(directory: directory).supervisor()?.pid else {
     throw CommandError(
       "the cluster supervisor exited, so failed processes will not be restarted",
-      advice: "run 'keelson up' to restart it; see \(directory.log(of: "supervise"))")
+      advice: "run 'keelson up' to restart it; see \(directory.logFile(of: "supervise"))")
   }
   guard values.isGiven("pid-file") else { return 0 }
-  ServiceCgroup.adopt(clusterOf: pid)
+  ServiceCgroup.adoptProcesses(clusterOf: pid)
   let path = values.text("pid-file")
   do {
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
@@ -165,7 +165,7 @@ func recordSupervisor(of directory: ClusterDirectory, _ values: FlagValues) thro
 }
 
 /// Returns example commands that work on this host.
-private func hints(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
+private func commandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
   let program = try programCommand(for: directory)
   let workload =
     switch plan.nodeSettings.runtime {
@@ -207,8 +207,8 @@ func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ directory: Clust
   """
     ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
       --cacert \(plan.caBundlePath(.storeClients, in: directory).shellWord) \\
-      --cert \(directory.certificate(LeafCertificateSpec.root.name).shellWord) \\
-      --key \(directory.key(LeafCertificateSpec.root.name).shellWord) \\
+      --cert \(directory.certificateFile(LeafCertificateSpec.root.name).shellWord) \\
+      --key \(directory.privateKeyFile(LeafCertificateSpec.root.name).shellWord) \\
       \(arguments)
   """
 }
@@ -217,7 +217,7 @@ func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ directory: Clust
 private func executableName() throws(Errno) -> String {
   let path = try Machine.executablePath()
   let searchPath = Machine.environmentValue("PATH") ?? ""
-  if Process.find("keelson", path: searchPath) == path { return "keelson" }
+  if Process.findExecutable("keelson", path: searchPath) == path { return "keelson" }
   let workingDirectory = try Files.linkTarget("/proc/self/cwd") + "/"
   return path.hasPrefix(workingDirectory) ? "./" + path.dropFirst(workingDirectory.count) : path
 }

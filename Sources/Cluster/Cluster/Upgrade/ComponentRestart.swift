@@ -17,15 +17,15 @@ struct ComponentRestart {
       throw Errno.noProcess
     }
     let (directory, loop) = (start.directory, start.loop)
-    let upgrade = Upgrade(
+    let upgrade = HostUpgrade(
       plan: plan, directory: directory, loop: loop, earliestStartTicks: currentProcess.startTicks,
       steps: start.steps)
     let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
       .acquireLock()
-    let changes = try upgrade.outdated()
+    let changes = try upgrade.outdatedProcesses()
     try await upgrade.perform([.checkVersions, .savePreviousVersion], changes)
     do {
-      try await upgrade.perform(try upgrade.observe(changes).replacementSteps, changes)
+      try await upgrade.perform(try upgrade.makeUpgradePlan(changes).replacementSteps, changes)
     } catch let error as CommandError {
       printError("Warning: cannot restart the components one at a time: \(error.message)")
       try restartTogether(changes)
@@ -34,13 +34,13 @@ struct ComponentRestart {
   }
 
   /// Stops those of the processes that are still running. The supervisor starts them again.
-  private func restartTogether(_ changes: [Upgrade.OutdatedProcess]) throws {
+  private func restartTogether(_ changes: [HostUpgrade.OutdatedProcess]) throws {
     let processes = try ClusterProcesses(directory: start.directory)
     let components = changes.filter { $0.row != nil }
     _ = try processes.terminate(components.map(\.running.process), grace: .seconds(5))
     for component in components {
-      try Files.removeTree(start.directory.predecessor(of: component.name))
+      try Files.removeTree(start.directory.predecessorPIDFile(of: component.name))
     }
-    start.steps.done("processes", "restarted the remaining components together")
+    start.steps.printStep("processes", "restarted the remaining components together")
   }
 }

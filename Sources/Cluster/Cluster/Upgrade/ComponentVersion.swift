@@ -9,7 +9,7 @@ public struct ComponentVersion {
 
   /// Lists the processes on this host. It runs their executables to get the versions, so it needs
   /// no working store.
-  public static func running(in directory: ClusterDirectory) throws -> [ComponentVersion] {
+  public static func runningVersions(in directory: ClusterDirectory) throws -> [ComponentVersion] {
     guard Files.exists(directory.path) else { return [] }
     // Another user must not choose the programs that this one runs.
     guard try Files.status(directory.path).owner == Machine.userID else {
@@ -17,7 +17,7 @@ public struct ComponentVersion {
     }
     guard Files.exists(directory.processesFile) else { return [] }
     let processes = try ClusterProcesses(directory: directory)
-    let rows = try ClusterFiles(directory: directory).table().rows
+    let rows = try DerivedClusterFiles(directory: directory).readProcessTable().rows
     let named =
       try [("supervise", processes.supervisor())]
       + rows.map { ($0.name, try processes.process($0.name)) }

@@ -32,7 +32,7 @@ struct KeelsonExecutable {
     run(subcommand, "--help")?.output.text.contains("--take-over") == true
   }
 
-  private func run(_ arguments: String...) -> SubprocessRun? {
-    try? SubprocessRun(ProcessSpecification(path, arguments), input: Bytes(), timeout: .seconds(30))
+  private func run(_ arguments: String...) -> SubprocessResult? {
+    try? SubprocessResult(ProcessSpecification(path, arguments), input: Bytes(), timeout: .seconds(30))
   }
 }

@@ -22,11 +22,11 @@ struct PreUpgradeBackup {
   func run() async throws {
     guard plan.roles.isServer else { return }
     do {
-      let settings = try await StoredBackupSettings(from: access).settings.effective(in: directory)
+      let settings = try await StoredBackupSettings(from: access).settings.effectiveSettings(in: directory)
       if !plan.hasCAKeys, try directory.storeKey() != nil {
-        return steps.done("backup", "skipped: a snapshot of the encrypted store would be plain")
+        return steps.printStep("backup", "skipped: a snapshot of the encrypted store would be plain")
       }
-      try await settings.requireEncryptionOfStore(access)
+      try await settings.requireEncryptionIfStoreEncrypted(access)
       // A snapshot is not encrypted, so it stays on the host that already has the same data.
       let (parent, format) =
         plan.hasCAKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
@@ -42,13 +42,13 @@ struct PreUpgradeBackup {
         try await writeSnapshot(to: path)
       }
       try target.prune {
-        target.series.expired(
-          among: $0, newest: BackupDirectory.name(of: path), retention: settings.retention)
+        target.series.expiredBackups(
+          among: $0, newest: BackupDirectory.fileName(of: path), retention: settings.retention)
       }
-      steps.done("backup", "saved in \(path)")
+      steps.printStep("backup", "saved in \(path)")
     } catch StoreError.status(let status) where status.code == Self.unimplemented {
       // Such a store gains backup support only through the upgrade.
-      steps.done("backup", "skipped: the running store is too old to write snapshots")
+      steps.printStep("backup", "skipped: the running store is too old to write snapshots")
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       throw CommandError(
@@ -65,9 +65,9 @@ struct PreUpgradeBackup {
     // The file no longer exists after the rename. Otherwise, an earlier error is being reported.
     defer { try? Files.remove(partial) }
     let store = HostStore(try access.client())
-    try await store.closing {
+    try await store.closingAfter {
       try await ClusterBackup.readSnapshot(from: store.client) { chunk in
-        try BackupReserve.check(writing: chunk.count, to: parent)
+        try BackupDiskReserve.requireFreeSpace(writing: chunk.count, to: parent)
         try file.write(chunk)
       }
     }

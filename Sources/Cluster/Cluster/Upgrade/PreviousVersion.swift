@@ -14,7 +14,7 @@ struct PreviousVersion {
 
   /// Copies the executable from a running process, because a package has already replaced the file.
   /// Returns false if only flags change, or if this upgrade was started before.
-  func save(_ changes: [Upgrade.OutdatedProcess], of next: ProcessTable) throws -> Bool {
+  func saveExecutableAndTable(_ changes: [HostUpgrade.OutdatedProcess], of next: ProcessTable) throws -> Bool {
     let executableStatus = try Files.status(try Machine.executablePath())
     let successor = Bytes(
       "\(executableStatus.inode) \(executableStatus.size) \(executableStatus.modifiedNanoseconds)\n"
@@ -35,11 +35,11 @@ struct PreviousVersion {
     return true
   }
 
-  func table() throws -> ProcessTable {
+  func readProcessTable() throws -> ProcessTable {
     guard Files.exists(successorFile) else {
       throw CommandError(
         "nothing to roll back: no upgrade was applied in \(directory.path)")
     }
-    return try ClusterFiles(directory: directory).table(at: tableFile)
+    return try DerivedClusterFiles(directory: directory).readProcessTable(at: tableFile)
   }
 }

@@ -34,7 +34,7 @@ struct ProcessReplacement {
 
   /// Runs `body` between replacements, so that it does not see a restarting process as stopped.
   /// Waits at most `timeout` for the current replacement.
-  func betweenReplacements<Value>(
+  func withoutConcurrentReplacement<Value>(
     timeout: Duration, _ body: () async throws -> Value
   ) async throws -> Value {
     // The disk may be read-only.
@@ -52,8 +52,8 @@ struct ProcessReplacement {
   /// names.
   func updateServerLists() async throws -> [String] {
     let lock = try await acquireLock()
-    let files = ClusterFiles(directory: directory)
-    let table = try files.write(program: try files.table().program)
+    let files = DerivedClusterFiles(directory: directory)
+    let table = try files.writeAll(program: try files.readProcessTable().program)
     var replaced: [String] = []
     // A static pod restarts when its manifest changes.
     for row in table.rows where !row.isPod {
@@ -76,14 +76,14 @@ struct ProcessReplacement {
       if !blocker.isEmpty { method += ", because \(blocker)" }
     } else {
       // The rename makes the supervisor start a successor, which then terminates the old process.
-      try Files.rename(directory.pidFile(of: row.name), to: directory.predecessor(of: row.name))
+      try Files.rename(directory.pidFile(of: row.name), to: directory.predecessorPIDFile(of: row.name))
       guard try await waitForExit(old, within: Self.handoverTimeout) else {
-        throw readiness.failure(
+        throw readiness.errorWithLogTail(
           "cannot replace \(row.name): the new process did not take over in time; "
             + "the old process is still serving requests",
           of: row.name)
       }
-      try Files.removeTree(directory.predecessor(of: row.name))
+      try Files.removeTree(directory.predecessorPIDFile(of: row.name))
       method = "replaced without closing its sockets"
     }
     try await readiness.awaitProcess(row.name)

@@ -34,7 +34,7 @@ struct RunningCommand {
   var program: String { "/proc/\(process.pid)/exe" }
 
   /// Whether the process runs that file, or one with the same contents.
-  func runs(_ path: String) throws(Errno) -> Bool {
+  func isRunningExecutable(_ path: String) throws(Errno) -> Bool {
     let other = try Files.status(path)
     if (file.device, file.inode) == (other.device, other.inode) { return true }
     guard file.size == other.size else { return false }
@@ -42,21 +42,21 @@ struct RunningCommand {
   }
 
   func hasSameServers(of row: ProcessTable.Row) -> Bool {
-    Self.split(arguments).servers == Self.split(row.command.dropFirst()).servers
+    Self.splitServerLists(arguments).servers == Self.splitServerLists(row.command.dropFirst()).servers
   }
 
   /// Whether a row has the same flags, apart from the server lists.
   func hasSameFlags(of row: ProcessTable.Row) -> Bool {
-    Self.split(arguments).others == Self.split(row.command.dropFirst()).others
+    Self.splitServerLists(arguments).others == Self.splitServerLists(row.command.dropFirst()).others
   }
 
-  private static func split(_ arguments: some Collection<String>) -> (
+  private static func splitServerLists(_ arguments: some Collection<String>) -> (
     servers: [String], others: [String]
   ) {
     var parts: (servers: [String], others: [String]) = ([], [])
     for (flag, argument) in zip([""] + arguments, arguments)
     where ![flag, argument].contains(where: ignoredFlags.contains) {
-      if ClusterCommands.serverListFlags.contains(flag) {
+      if ClusterCommandLines.serverListFlags.contains(flag) {
         parts.servers.append(argument)
       } else {
         parts.others.append(argument)

@@ -9,7 +9,7 @@ import StoreServer
 
 /// An upgrade or rollback of this host's processes while the cluster serves requests. It observes
 /// the running processes, and performs the steps of `UpgradePlan`.
-struct Upgrade {
+struct HostUpgrade {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -31,31 +31,31 @@ struct Upgrade {
     let runsOtherProgram: Bool
   }
 
-  private var files: ClusterFiles { ClusterFiles(directory: directory) }
+  private var files: DerivedClusterFiles { DerivedClusterFiles(directory: directory) }
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var previous: PreviousVersion { PreviousVersion(directory: directory) }
 
   /// Returns the processes that must be replaced to run this executable, in upgrade order.
-  func outdated() throws -> [OutdatedProcess] {
+  func outdatedProcesses() throws -> [OutdatedProcess] {
     let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
     let outdatedSupervisor = try supervisor.flatMap { running -> OutdatedProcess? in
-      let runsOtherProgram = try !running.runs(try Machine.executablePath())
+      let runsOtherProgram = try !running.isRunningExecutable(try Machine.executablePath())
       guard runsOtherProgram || isTooOld(running) else { return nil }
       return OutdatedProcess(
         name: "supervise", running: running, row: nil, runsOtherProgram: runsOtherProgram)
     }
     return (outdatedSupervisor.map { [$0] } ?? [])
-      + (try outdated(under: try ClusterCommands(plan, directory: directory).table))
+      + (try outdatedProcesses(under: try ClusterCommandLines(plan, directory: directory).table))
   }
 
-  private func outdated(under table: ProcessTable) throws -> [OutdatedProcess] {
-    try table.rows.compactMap(outdated)
+  private func outdatedProcesses(under table: ProcessTable) throws -> [OutdatedProcess] {
+    try table.rows.compactMap(outdatedProcess)
   }
 
-  private func outdated(_ row: ProcessTable.Row) throws -> OutdatedProcess? {
+  private func outdatedProcess(_ row: ProcessTable.Row) throws -> OutdatedProcess? {
     let process = try ClusterProcesses(directory: directory).process(row.name)
     guard let running = try RunningCommand(process) else { return nil }
-    let runsOtherProgram = try !running.runs(row.command[0])
+    let runsOtherProgram = try !running.isRunningExecutable(row.command[0])
     let usesOtherMembers = plan.isAPIServer(row) && !running.hasSameServers(of: row)
     guard
       runsOtherProgram || usesOtherMembers || !running.hasSameFlags(of: row) || isTooOld(running)
@@ -67,13 +67,13 @@ struct Upgrade {
   }
 
   /// Observes the host. `table` is the desired process table, or nil for that of this binary.
-  func observe(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws -> UpgradePlan
+  func makeUpgradePlan(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws -> UpgradePlan
   {
     var observed = UpgradePlan()
     observed.isSupervised = try ClusterProcesses(directory: directory).isSupervised()
     observed.isSupervisorOutdated = changes.contains { $0.row == nil }
     (observed.memberCount, observed.skipsBackup) = (plan.endpoints.count, skipsBackup)
-    observed.components = try (table ?? ClusterCommands(plan, directory: directory).table).rows.map
+    observed.components = try (table ?? ClusterCommandLines(plan, directory: directory).table).rows.map
     {
       let name = $0.name
       let change = changes.first { $0.name == name }
@@ -95,8 +95,8 @@ struct Upgrade {
   // MARK: - Checks
 
   /// Throws if the cluster cannot be upgraded now.
-  func check(_ changes: [OutdatedProcess]) async throws {
-    try await perform(try withCommandErrors(try observe(changes).checks), changes)
+  func requireUpgradable(_ changes: [OutdatedProcess]) async throws {
+    try await perform(try withCommandErrors(try makeUpgradePlan(changes).checkSteps), changes)
   }
 
   /// Throws if this binary cannot replace the one that is running.
@@ -113,8 +113,8 @@ struct Upgrade {
         advice: "see 'keelson help upgrades' for how to roll back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
-    for version in try await BootstrapClient(directory: directory, loop: loop).versions(plan) {
-      if let skewError = VersionSkew.violation(
+    for version in try await BootstrapClient(directory: directory, loop: loop).controlPlaneVersions(plan) {
+      if let skewError = VersionSkew.skewViolation(
         to: ProductVersion.text, roles: plan.roles, controlPlane: version)
       {
         throw CommandError(skewError)
@@ -123,11 +123,11 @@ struct Upgrade {
   }
 
   /// Throws unless every member is serving, because restarting another one could lose quorum.
-  func checkMembers() async throws {
+  func requireAllMembersServing() async throws {
     for endpoint in plan.endpoints where !isForced {
       let store = HostStore(try access.client([endpoint]))
       do {
-        _ = try await store.closing { try await store.records() }
+        _ = try await store.closingAfter { try await store.records() }
       } catch {
         throw CommandError(
           "the store member at \(endpoint) is not serving requests (\(error)); "
@@ -143,11 +143,11 @@ struct Upgrade {
 
   /// Returns the number of processes that were replaced.
   func apply() async throws -> Int {
-    let upLock = try start().acquireLock()
+    let upLock = try makeClusterStart().acquireLock()
     let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
       .acquireLock()
-    let changes = try outdated()
-    try await perform(try withCommandErrors(try observe(changes).steps), changes)
+    let changes = try outdatedProcesses()
+    try await perform(try withCommandErrors(try makeUpgradePlan(changes).steps), changes)
     try lock.unlock()
     try upLock.unlock()
     return changes.count
@@ -161,20 +161,20 @@ struct Upgrade {
     var table = previousTable
     for step in planned {
       switch step {
-      case .checkMembers: try await checkMembers()
+      case .checkMembers: try await requireAllMembersServing()
       case .checkVersions: try await checkVersions(changes)
       case .backUp:
         try await PreUpgradeBackup(plan: plan, directory: directory, loop: loop, steps: steps).run()
       case .savePreviousVersion:
-        if try previous.save(changes, of: try ClusterCommands(plan, directory: directory).table) {
-          steps.done("previous version", "saved in \(directory.previous)")
+        if try previous.saveExecutableAndTable(changes, of: try ClusterCommandLines(plan, directory: directory).table) {
+          steps.printStep("previous version", "saved in \(directory.previous)")
         }
-      case .renewCertificates: try await start().prepareCertificates(plan, isNew: false)
+      case .renewCertificates: try await makeClusterStart().prepareCertificates(plan, isNew: false)
       case .writeTable:
         if let previousTable {
           try directory.withFilesLocked { try files.write(previousTable, of: plan) }
         } else {
-          table = try files.write()
+          table = try files.writeAll()
         }
       case .replaceSupervisor:
         for change in changes where change.row == nil {
@@ -186,7 +186,7 @@ struct Upgrade {
         if let row = table?[name] { try await replace(row) }
       case .updateRoles:
         guard plan.hasCAKeys else { continue }
-        try await ClusterRolesUpdate(plan: plan, directory: directory, loop: loop, steps: steps)
+        try await CertificateRolesUpgrade(plan: plan, directory: directory, loop: loop, steps: steps)
           .run()
         try await ReservedHostPorts.publish(
           to: StoreAccess(plan: plan, directory: directory, loop: loop))
@@ -196,8 +196,8 @@ struct Upgrade {
     }
   }
 
-  private func start() throws -> ClusterStart {
-    ClusterStart(directory: directory, loop: loop, options: try .none(), steps: steps)
+  private func makeClusterStart() throws -> ClusterStart {
+    ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once the store's user
@@ -210,7 +210,7 @@ struct Upgrade {
     else { return false }
     let isUnused: Bool
     do throws(StoreError) {
-      isUnused = try await client.auth(AuthStatusRequest()).authRevision == 1
+      isUnused = try await client.sendAuthRequest(AuthStatusRequest()).authRevision == 1
     } catch {
       // A member that has not been upgraded lacks the RPC, and prevents the use of authentication.
       if case .status(let status) = error { isUnused = status.code == 12 } else { isUnused = false }
@@ -222,20 +222,20 @@ struct Upgrade {
   /// Rolls back to the version from before the last upgrade, nodes first. Returns false if the
   /// members were not rolled back, because that version cannot read their data format.
   func rollBack() async throws -> Bool {
-    var table = try previous.table()
-    let upLock = try start().acquireLock()
+    var table = try previous.readProcessTable()
+    let upLock = try makeClusterStart().acquireLock()
     let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
       .acquireLock()
     let includesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
-    let currentTable = try files.table()
+    let currentTable = try files.readProcessTable()
     // Add-ons may have been enabled or disabled since the upgrade.
     let addOns = currentTable.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
     table.rows = table.rows.filter { !$0.isAddOn } + addOns
     if !includesMembers {
       table.rows = table.rows.map { isMember($0.name) ? currentTable[$0.name] ?? $0 : $0 }
     }
-    let changes = try outdated(under: table)
-    let rollback = try withCommandErrors(try observe(changes, under: table).rollbackSteps)
+    let changes = try outdatedProcesses(under: table)
+    let rollback = try withCommandErrors(try makeUpgradePlan(changes, under: table).rollbackSteps)
     try await perform(rollback, changes, previousTable: table)
     try lock.unlock()
     try upLock.unlock()
@@ -256,9 +256,9 @@ struct Upgrade {
   }
 
   private func replace(_ row: ProcessTable.Row) async throws {
-    guard let change = try outdated(row) else { return }
+    guard let change = try outdatedProcess(row) else { return }
     let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
-    steps.done(row.name, try await replacement.replace(change.running.process, by: row))
+    steps.printStep(row.name, try await replacement.replace(change.running.process, by: row))
   }
 
   /// Makes the supervisor execute the new binary. A supervisor of an earlier version exits on the
@@ -269,17 +269,17 @@ struct Upgrade {
     let isInPlace = try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
         "timed out waiting for the cluster supervisor to restart with the new binary",
-        advice: "see \(directory.log(of: "supervise"))")
+        advice: "see \(directory.logFile(of: "supervise"))")
     } _: { () -> Bool? in
       guard let running = try RunningCommand(old) else {
         return try processes.isSupervised() ? nil : false
       }
-      return try running.runs(try Machine.executablePath()) && processes.isSupervised() ? true : nil
+      return try running.isRunningExecutable(try Machine.executablePath()) && processes.isSupervised() ? true : nil
     }
     if isInPlace {
-      steps.done("supervisor", "restarted with the installed binary")
+      steps.printStep("supervisor", "restarted with the installed binary")
     } else {
-      try await start().startSupervisor(plan)
+      try await makeClusterStart().startSupervisor(plan)
     }
   }
 }

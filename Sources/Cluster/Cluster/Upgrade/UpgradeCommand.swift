@@ -12,11 +12,11 @@ extension Command {
   private static let upgradePlan = Command(
     "plan", summary: "List the components that 'upgrade apply' would restart, in order."
   ) {
-    .ofCluster("keelson upgrade plan")
+    .forClusterCommand("keelson upgrade plan")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let upgrade = Upgrade(plan: plan, directory: directory, loop: loop)
-      let changes = try upgrade.outdated()
+      let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
+      let changes = try upgrade.outdatedProcesses()
       let rows = changes.map {
         $0.runsOtherProgram
           ? [$0.name, KeelsonExecutable($0.running.program).build.version, "another program"]
@@ -25,7 +25,7 @@ extension Command {
       if !rows.isEmpty {
         printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
       }
-      try await upgrade.check(changes)
+      try await upgrade.requireUpgradable(changes)
       printOutput(
         rows.isEmpty
           ? upToDate
@@ -38,7 +38,7 @@ extension Command {
   private static let upgradeApply = Command(
     "apply", summary: "Upgrade this host's components one at a time; pods keep running."
   ) {
-    var flags = FlagSet.ofCluster("keelson upgrade apply")
+    var flags = FlagSet.forClusterCommand("keelson upgrade apply")
     flags.declare(
       "force", .boolean,
       help: "upgrade even if a store member is down or the version skew is unsupported")
@@ -46,7 +46,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let upgrade = Upgrade(
+      let upgrade = HostUpgrade(
         plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
         skipsBackup: values.boolean("skip-backup"))
       let count = try await upgrade.apply()
@@ -61,12 +61,12 @@ extension Command {
   private static let upgradeRollback = Command(
     "rollback", summary: "Roll back to the version that ran before the last upgrade."
   ) {
-    var flags = FlagSet.ofCluster("keelson upgrade rollback")
+    var flags = FlagSet.forClusterCommand("keelson upgrade rollback")
     flags.declare("force", .boolean, help: "roll back even if a store member is down")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let upgrade = Upgrade(
+      let upgrade = HostUpgrade(
         plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
       printOutput(
         try await upgrade.rollBack()

@@ -45,11 +45,11 @@ public struct BackupDecoder {
         input = Bytes(joining: [magic, input])
       case .header:
         let size = BackupEncryption.headerBytes + BackupEncryption.overheadBytes
-        if let header = buffer.fill(to: size, from: &input) { try open(header: header) }
+        if let header = buffer.fill(to: size, from: &input) { try startDecryption(header: header) }
       case .encrypted:
         let size = BackupEncryption.chunkBytes + BackupEncryption.overheadBytes
         if let message = buffer.fill(to: size, from: &input) {
-          try open(message, orThrow: .damaged("an encrypted chunk was modified"), &events)
+          try decryptChunk(message, orThrow: .damaged("an encrypted chunk was modified"), &events)
         }
       case .plain:
         try entries.receive(input, into: &events)
@@ -68,13 +68,13 @@ public struct BackupDecoder {
     case .magic: throw .notAnArchive
     case .header: throw .truncated
     case .encrypted:
-      try open(buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
+      try decryptChunk(buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
     case .plain: break
     }
     return try entries.finish()
   }
 
-  private mutating func open(header: Bytes) throws(BackupArchiveError) {
+  private mutating func startDecryption(header: Bytes) throws(BackupArchiveError) {
     let parameters = try BackupEncryption.parameters(in: header)
     guard let makeCipher else { throw .passphraseRequired }
     var encryption = BackupEncryption(parameters, cipher: makeCipher(parameters))
@@ -84,7 +84,7 @@ public struct BackupDecoder {
     state = .encrypted(encryption)
   }
 
-  private mutating func open(
+  private mutating func decryptChunk(
     _ message: Bytes, orThrow failure: BackupArchiveError, _ events: inout [Event]
   ) throws(BackupArchiveError) {
     guard case .encrypted(var encryption) = state, let chunk = encryption.open(message) else {
@@ -123,7 +123,7 @@ private struct BackupEntryDecoder {
     let result = Result { () throws(ImageError) in try tar.receive(bytes, into: &tarEvents) }
     for event in tarEvents {
       switch event {
-      case .begin(let header): try begin(header, &events)
+      case .begin(let header): try beginEntry(header, &events)
       case .contents(let contents):
         file?.hasher.update(contents)
         if entry == nil { metadata.write(contents) } else { events.append(.contents(contents)) }
@@ -146,16 +146,16 @@ private struct BackupEntryDecoder {
     return manifest
   }
 
-  private mutating func begin(_ header: TarEntry, _ events: inout [BackupDecoder.Event])
+  private mutating func beginEntry(_ header: TarEntry, _ events: inout [BackupDecoder.Event])
     throws(BackupArchiveError)
   {
     let path = header.path.description
     if manifest == nil, path != BackupFormat.manifestPath { throw .notAnArchive }
     guard case .file(let size) = header.kind, !isVerified else { throw .invalidPath(path) }
-    let framing = TarWriter.file(header.path, sizeBytes: size, mode: 0)
+    let framing = TarWriter.fileHeaderAndPadding(header.path, sizeBytes: size, mode: 0)
     missingBytes += Int128(size) + Int128(framing.header.count + framing.padding.count)
     file = (path, makeHasher())
-    if let (first, part) = entry, path == BackupFormat.path(first, part: part) {
+    if let (first, part) = entry, path == BackupFormat.partPath(first, part: part) {
       entry = (first, part + 1)
       return
     }
@@ -175,13 +175,13 @@ private struct BackupEntryDecoder {
 
   private mutating func endFile() throws(BackupArchiveError) {
     guard let (path, hasher) = file else { return }
-    if path == BackupFormat.checksumsPath { return try verify() }
+    if path == BackupFormat.checksumsPath { return try verifyChecksums() }
     if manifest == nil { manifest = try BackupManifest(decoding: metadata.take()) }
     checksums.write(BackupFormat.checksumLine(hasher.finish(), path: path))
     guard checksums.count <= BackupFormat.checksumsBytesMax else { throw .tooManyEntries }
   }
 
-  private mutating func verify() throws(BackupArchiveError) {
+  private mutating func verifyChecksums() throws(BackupArchiveError) {
     let (stored, computed) = (metadata.take(), checksums.take())
     isVerified = stored == computed
     guard !isVerified else { return }

@@ -30,7 +30,7 @@ public struct BackupEncoder {
   }
 
   /// Ends the current entry and starts another.
-  public mutating func begin(_ path: String) throws(BackupArchiveError) {
+  public mutating func beginEntry(_ path: String) throws(BackupArchiveError) {
     guard BackupFormat.isValid(path: path), paths.insert(path).inserted else {
       throw .invalidPath(path)
     }
@@ -67,13 +67,13 @@ public struct BackupEncoder {
 
   private mutating func endPart() {
     guard let (path, part) = entry else { return }
-    emitFile(BackupFormat.path(path, part: part), pending)
+    emitFile(BackupFormat.partPath(path, part: part), pending)
     (entry, pending, pendingBytes) = ((path, part + 1), [], 0)
   }
 
   private mutating func emitFile(_ path: String, _ pieces: [Bytes]) {
     let size = pieces.reduce(0) { $0 + Int64($1.count) }
-    let (header, padding) = TarWriter.file(TarPath(path), sizeBytes: size, mode: 0o600)
+    let (header, padding) = TarWriter.fileHeaderAndPadding(TarPath(path), sizeBytes: size, mode: 0o600)
     let hasher = makeHasher()
     for piece in pieces { hasher.update(piece) }
     checksums.write(BackupFormat.checksumLine(hasher.finish(), path: path))

@@ -48,14 +48,14 @@ struct BackupEncryption {
   }
 
   static func parameters(in header: Bytes) throws(BackupArchiveError) -> BackupKeyParameters {
-    func number(at offset: Int) -> UInt32 {
+    func readUInt32(at offset: Int) -> UInt32 {
       header[offset..<offset + 4].array.reversed().reduce(0) { $0 << 8 | UInt32($1) }
     }
-    guard number(at: 8) == version else { throw .newerFormat }
-    guard (1...BackupKeyParameters.iterationsMax).contains(number(at: 12)) else {
+    guard readUInt32(at: 8) == version else { throw .newerFormat }
+    guard (1...BackupKeyParameters.iterationsMax).contains(readUInt32(at: 12)) else {
       throw .damaged("the encryption header is invalid")
     }
-    return BackupKeyParameters(salt: header[16..<headerBytes], iterations: number(at: 12))
+    return BackupKeyParameters(salt: header[16..<headerBytes], iterations: readUInt32(at: 12))
   }
 
   mutating func seal(_ chunk: Bytes) -> Bytes {

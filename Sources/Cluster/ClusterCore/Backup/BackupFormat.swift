@@ -24,7 +24,7 @@ public enum BackupFormat {
 
   public static func isEncrypted(start: Bytes) -> Bool { start.hasPrefix(BackupEncryption.magic) }
 
-  static func path(_ path: String, part: Int) -> String {
+  static func partPath(_ path: String, part: Int) -> String {
     let digits = String(part)
     let zeros = String(repeating: "0", count: max(0, 6 - digits.count))
     return part == 0 ? path : path + ".part" + zeros + digits

@@ -2,7 +2,7 @@ import Base
 
 /// A directory of a control plane host that a backup includes. It can be large, so it is not among
 /// the cluster files.
-public enum HostData: Hashable, Sendable, CustomStringConvertible {
+public enum HostDataDirectory: Hashable, Sendable, CustomStringConvertible {
   case history
   case addOn(String)
 

@@ -38,7 +38,7 @@ public struct CARotationState: Hashable, Sendable {
   }
 
   /// Returns the next step and the time at which it is due, which may be in the past.
-  public func next(under validity: CertificateValidity) -> (step: Step, due: WallTime) {
+  public func nextStep(under validity: CertificateValidity) -> (step: Step, due: WallTime) {
     var next = (step: Step.introduce, due: signer.renewalTime)
     if let successor {
       let trustedByAllAt = successor.start.milliseconds + validity.leafValidity.milliseconds
@@ -53,11 +53,11 @@ public struct CARotationState: Hashable, Sendable {
   }
 
   /// Returns the step that is due now, if any.
-  public func step(at now: WallTime, under validity: CertificateValidity) -> Step? {
+  public func dueStep(at now: WallTime, under validity: CertificateValidity) -> Step? {
     // The successor was created while the clock was ahead, so no client would accept the
     // certificates that it signs.
     if successor?.startsInFuture(at: now) == true { return .withdraw }
-    let (step, due) = next(under: validity)
+    let (step, due) = nextStep(under: validity)
     return due <= now ? step : nil
   }
 

@@ -18,7 +18,7 @@ public struct CertificateLifetime: Hashable, Sendable {
   ///
   /// A certificate that would last longer than `validity` from now is also renewed: either the
   /// validity was shortened, or the issuer's clock was ahead.
-  public func isDue(at now: WallTime, validity: Duration) -> Bool {
+  public func isRenewalDue(at now: WallTime, validity: Duration) -> Bool {
     now >= renewalTime
       || end.milliseconds - now.milliseconds > (validity + Self.clockTolerance).milliseconds
   }
@@ -34,7 +34,7 @@ public struct CertificateLifetime: Hashable, Sendable {
   }
 
   /// Returns whether the renewal is long overdue, which indicates that it is failing.
-  public func isOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
+  public func isRenewalOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
 
   /// The clock may be set back by this much without any effect.
   private static let clockTolerance = Duration.seconds(60)

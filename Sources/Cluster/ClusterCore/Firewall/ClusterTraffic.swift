@@ -11,7 +11,7 @@ public struct ClusterTraffic: Sendable {
   /// The host's TCP ports that pods connect to.
   public var podPorts: [UInt16] = []
   /// The other nodes and hosts, grouped by the ports that they connect to.
-  public var peers: [Peers] = []
+  public var peers: [AllowedPeers] = []
   /// The TCP port that accepts joining hosts; nil while no join token is valid.
   public var joinPort: UInt16?
   /// The node ports and external addresses that IPVS serves.
@@ -38,7 +38,7 @@ public struct ClusterTraffic: Sendable {
   }
 
   /// Clients that may connect to some of the host's ports.
-  public struct Peers: Sendable {
+  public struct AllowedPeers: Sendable {
     let name: String
     let ranges: [IPRange]
     let interface: String?
@@ -53,11 +53,11 @@ public struct ClusterTraffic: Sendable {
       self.name = name
       self.ranges = ranges
       self.interface = interface
-      ports = Self.ports(.tcp, tcp) + Self.ports(.udp, udp)
+      ports = Self.portGroups(.tcp, tcp) + Self.portGroups(.udp, udp)
     }
 
     /// Splits the ports into groups of 15, the limit of one iptables rule.
-    static func ports(_ transport: IPProtocol, _ numbers: [UInt16]) -> [FirewallRule.Ports] {
+    static func portGroups(_ transport: IPProtocol, _ numbers: [UInt16]) -> [FirewallRule.Ports] {
       let sorted = Set(numbers).sorted()
       return stride(from: 0, to: sorted.count, by: 15).map {
         FirewallRule.Ports(transport: transport, numbers: Array(sorted[$0...].prefix(15)))
@@ -98,20 +98,20 @@ public struct ClusterTraffic: Sendable {
     // Other hosts send to this host's pods through the tunnel.
     let sources = network.senders + hosts.filter { $0.family == base.family }
     var rules = interfaces.map { name in
-      base.with(Self.podTraffic) { ($0.interface, $0.interfaceSources) = (name, sources) }
+      base.modifiedCopy(Self.podTraffic) { ($0.interface, $0.interfaceSources) = (name, sources) }
     }
-    rules.append(base.with(nil) { ($0.source, $0.connection) = (network.pods, .established) })
+    rules.append(base.modifiedCopy(nil) { ($0.source, $0.connection) = (network.pods, .established) })
     for range in [network.pods] + network.local.filter({ !network.pods.contains($0) }) {
-      rules.append(base.with(nil) { ($0.destination, $0.connection) = (range, .established) })
+      rules.append(base.modifiedCopy(nil) { ($0.destination, $0.connection) = (range, .established) })
       rules.append(
-        base.with(Self.publishedTraffic) {
+        base.modifiedCopy(Self.publishedTraffic) {
           ($0.destination, $0.connection) = (range, .translated(from: nil))
         })
     }
     for range in network.local {
-      if network.usesPlugins { rules.append(base.with(Self.podTraffic) { $0.source = range }) }
+      if network.usesPlugins { rules.append(base.modifiedCopy(Self.podTraffic) { $0.source = range }) }
       rules += network.remote.map { source in
-        base.with(Self.podTraffic) { ($0.source, $0.destination) = (source, range) }
+        base.modifiedCopy(Self.podTraffic) { ($0.source, $0.destination) = (source, range) }
       }
     }
     return rules
@@ -121,32 +121,32 @@ public struct ClusterTraffic: Sendable {
   private func inputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .input, family: network.pods.family)
     var senders = interfaces.map { name in
-      base.with(nil) { ($0.interface, $0.interfaceSources) = (name, network.senders) }
+      base.modifiedCopy(nil) { ($0.interface, $0.interfaceSources) = (name, network.senders) }
     }
     if network.usesPlugins || !network.remote.isEmpty {
-      senders.append(base.with(nil) { $0.source = network.pods })
+      senders.append(base.modifiedCopy(nil) { $0.source = network.pods })
     }
     return senders.flatMap { sender in
       [
-        sender.with(nil) { $0.connection = .established },
-        sender.with(Self.serviceTraffic) { $0.destination = network.services },
-        sender.with(Self.serviceTraffic) { $0.connection = .translated(from: network.services) },
+        sender.modifiedCopy(nil) { $0.connection = .established },
+        sender.modifiedCopy(Self.serviceTraffic) { $0.destination = network.services },
+        sender.modifiedCopy(Self.serviceTraffic) { $0.connection = .translated(from: network.services) },
       ]
-        + Peers.ports(.tcp, podPorts).map { ports in
-          sender.with("TCP \(ports.list) from pods") { $0.ports = ports }
+        + AllowedPeers.portGroups(.tcp, podPorts).map { ports in
+          sender.modifiedCopy("TCP \(ports.list) from pods") { $0.ports = ports }
         }
     }
   }
 
   private func outputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .output, family: network.pods.family)
-    return interfaces.map { name in base.with(Self.outgoingTraffic) { $0.interface = name } }
+    return interfaces.map { name in base.modifiedCopy(Self.outgoingTraffic) { $0.interface = name } }
       + [network.pods, network.services].map { range in
-        base.with(Self.outgoingTraffic) { $0.destination = range }
+        base.modifiedCopy(Self.outgoingTraffic) { $0.destination = range }
       }
   }
 
-  private static func rules(for peers: Peers) -> [FirewallRule] {
+  private static func rules(for peers: AllowedPeers) -> [FirewallRule] {
     // Nil stands for IP-in-IP, which has no ports.
     let groups: [FirewallRule.Ports?] = peers.ports.map { $0 } + (peers.acceptsIPIP ? [nil] : [])
     return groups.flatMap { ports -> [FirewallRule] in
@@ -175,7 +175,7 @@ public struct ClusterTraffic: Sendable {
 }
 
 extension FirewallRule {
-  fileprivate func with(_ purpose: String?, _ change: (inout FirewallRule) -> Void) -> FirewallRule
+  fileprivate func modifiedCopy(_ purpose: String?, _ change: (inout FirewallRule) -> Void) -> FirewallRule
   {
     var rule = self
     rule.purpose = purpose

@@ -34,7 +34,7 @@ public struct FirewallRule: Hashable, Sendable {
   var ports: Ports?
   /// Whether the rule matches only IP-in-IP packets (IP protocol 4).
   var isIPIP = false
-  var connection: Connection?
+  var connection: ConntrackMatch?
   /// A description of the accepted traffic for users. It is nil for replies.
   public var purpose: String?
 
@@ -47,7 +47,7 @@ public struct FirewallRule: Hashable, Sendable {
   }
 
   /// A condition on the connection tracking entry.
-  enum Connection: Hashable, Sendable {
+  enum ConntrackMatch: Hashable, Sendable {
     case established
     /// The destination was translated, from an address in the range if one is given.
     case translated(from: IPRange?)

@@ -28,19 +28,19 @@ public struct FirewalldListing: Sendable {
   public static func baseChain(_ hook: String) -> String { "filter_" + hook }
 
   /// Plans the change. firewalld accepts outgoing packets, so the output chain is not used.
-  public func update(to desired: [FirewallRule]) -> FirewallUpdate {
+  public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     var update = FirewallUpdate(firewall: "firewalld")
     update.rules = desired.filter {
       $0.chain != .output && chains[Self.baseChain($0.chain.hook)] != nil
     }
     let lines = FirewallChain.allCases.flatMap { chain in
-      changes(of: chain, to: update.rules.filter { $0.chain == chain }.map(\.nftText))
+      chainCommands(of: chain, to: update.rules.filter { $0.chain == chain }.map(\.nftText))
     }
     if !lines.isEmpty { update.script = lines.joined(separator: "\n") + "\n" }
     return update
   }
 
-  private func changes(of chain: FirewallChain, to texts: [String]) -> [String] {
+  private func chainCommands(of chain: FirewallChain, to texts: [String]) -> [String] {
     let (chainSpec, existing) = ("inet \(Self.table) \(chain.rawValue)", chains[chain.rawValue])
     let base = "inet \(Self.table) \(Self.baseChain(chain.hook))"
     let handles = (chains[Self.baseChain(chain.hook)] ?? []).compactMap {

@@ -37,13 +37,13 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
 
   /// Plans the change from each policy's current rich rules and the output of `--get-active-zones`.
   /// Each line of the script has two arguments of `firewall-cmd`.
-  public static func update(
+  public static func planUpdate(
     from existing: [FirewalldPolicy: [String]], activeZones: String, to desired: [FirewallRule]
   ) -> FirewallUpdate {
     var update = FirewallUpdate(firewall: "firewalld")
     // firewalld itself accepts replies, translated connections and outgoing packets.
     update.rules = desired.filter { $0.chain != .output && $0.connection == nil }
-    func changes(of option: String, in owner: String, from old: Set<String>, to new: Set<String>)
+    func optionCommands(of option: String, in owner: String, from old: Set<String>, to new: Set<String>)
       -> [String]
     {
       new.subtracting(old).sorted().map { "\(owner) --add-\(option)=\($0)\n" }
@@ -51,18 +51,18 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
     }
     var lines = allCases.flatMap { policy -> [String] in
       let policyRules = update.rules.filter { ($0.chain == .forward) == (policy == .forward) }
-      return changes(
+      return optionCommands(
         of: "rich-rule", in: "--policy=" + policy.rawValue, from: Set(existing[policy] ?? []),
         to: Set(policyRules.flatMap(richRules)))
     }
     // A source can belong to only one zone, and an administrator's assignment is preserved.
-    let zones = settings(activeZones)
+    let zones = parseSettings(activeZones)
     let old = Set(zones.compactMap { $0.removingPrefix("\(zone): sources: ").map { String($0) } })
     let new = desired.filter { $0.chain == .input }.flatMap(\.interfaceSources).map(\.description)
       .filter { source in
         old.contains(source) || !zones.contains { $0.hasSuffix(bytes: " " + source) }
       }
-    lines += changes(of: "source", in: "--zone=" + zone, from: old, to: Set(new))
+    lines += optionCommands(of: "source", in: "--zone=" + zone, from: old, to: Set(new))
     if !lines.isEmpty { update.script = lines.joined() }
     return update
   }
@@ -70,12 +70,12 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
   /// Returns the settings that a reload would discard, from two outputs of `--list-all-zones`.
   /// firewalld keeps the assignments of interfaces.
   public static func unsavedSettings(runtime: String, permanent: String) -> [String] {
-    let saved = Set(settings(permanent))
-    return settings(runtime).filter { !saved.contains($0) }
+    let saved = Set(parseSettings(permanent))
+    return parseSettings(runtime).filter { !saved.contains($0) }
   }
 
   /// Splits a listing of zones into entries such as "public: ports: 22/tcp".
-  private static func settings(_ listing: String) -> [String] {
+  private static func parseSettings(_ listing: String) -> [String] {
     var zone = ""
     return listing.split(byte: "\n").flatMap { line -> [String] in
       let fields = line.split(whereSeparator: \.isWhitespace).map(String.init)

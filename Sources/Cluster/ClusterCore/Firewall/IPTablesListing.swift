@@ -67,7 +67,7 @@ public struct IPTablesListing: Sendable {
   }
 
   /// Plans the change. Built-in chains that accept packets by default get no rules.
-  public func update(to desired: [FirewallRule]) -> FirewallUpdate {
+  public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
     var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")
     let filtering = FirewallChain.hooks.filter(dropsByDefault)
@@ -112,7 +112,7 @@ public struct IPTablesListing: Sendable {
     let existing = chains[hook] ?? []
     var desired = existing.filter { $0.jump == nil }
     for chain in used {
-      let position = desired.firstIndex { mustFollow($0, chain) } ?? desired.count
+      let position = desired.firstIndex { mustComeAfter($0, chain) } ?? desired.count
       desired.insert(Rule("-j \(chain.rawValue)"), at: position)
     }
     guard desired.map(\.text) != existing.map(\.text) else { return [] }
@@ -121,7 +121,7 @@ public struct IPTablesListing: Sendable {
   }
 
   /// Whether a rule would drop the packets that the chain accepts, or log them as blocked.
-  private func mustFollow(_ rule: Rule, _ chain: FirewallChain) -> Bool {
+  private func mustComeAfter(_ rule: Rule, _ chain: FirewallChain) -> Bool {
     // ufw-before-input drops packets for a load balancer address, because it is not local.
     let prefixes = chain == .services ? ["ufw-", "ufw6-"] : ["ufw-after-", "ufw6-after-"]
     return dropsEverything(rule)

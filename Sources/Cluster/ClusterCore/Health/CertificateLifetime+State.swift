@@ -10,6 +10,6 @@ extension CertificateLifetime {
 
   public func state(at now: WallTime) -> State {
     if startsInFuture(at: now) { return .notYetValid }
-    return end <= now ? .expired : isOverdue(at: now) ? .expiring : .valid
+    return end <= now ? .expired : isRenewalOverdue(at: now) ? .expiring : .valid
   }
 }

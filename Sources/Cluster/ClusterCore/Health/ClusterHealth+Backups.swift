@@ -13,7 +13,7 @@ extension ClusterHealth {
       .max { $0.1.time < $1.1.time }
   }
 
-  func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
+  func ageInSeconds(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
   var backupFindings: [HealthFinding] {
     Array(
@@ -45,7 +45,7 @@ extension ClusterHealth {
 
   var rehearsalText: String? {
     scheduledBackups.compactMap(\.lastRehearsal).max { $0.time < $1.time }.map {
-      "\($0.outcome.rawValue) \(Units.duration(seconds: age(of: $0.time))) ago: \($0.message)"
+      "\($0.outcome.rawValue) \(UnitFormatter.formatDuration(seconds: ageInSeconds(of: $0.time))) ago: \($0.message)"
     }
   }
 
@@ -86,14 +86,14 @@ extension ClusterHealth {
       record.lastFailure.map {
         HealthFinding(
           .backupFailed, host: record.host,
-          "the scheduled backup on \(record.host) failed \(Units.duration(seconds: age(of: $0.time)))"
+          "the scheduled backup on \(record.host) failed \(UnitFormatter.formatDuration(seconds: ageInSeconds(of: $0.time)))"
             + " ago: \($0.message)", fix: fix)
       }
     }
     guard let interval = scheduledBackups.compactMap({ $0.interval?.components.seconds }).min(),
       let since = scheduledBackups.map(\.since).min()
     else { return failures }
-    let missing = age(of: max(lastBackup?.success.time ?? since, since))
+    let missing = ageInSeconds(of: max(lastBackup?.success.time ?? since, since))
     // A host that has just started needs time to catch up on a missed backup.
     let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
     }
@@ -104,8 +104,8 @@ extension ClusterHealth {
     return failures + [
       HealthFinding(
         .backupTooOld,
-        "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
-          + "every \(Units.duration(seconds: interval))",
+        "no backup has succeeded for \(UnitFormatter.formatDuration(seconds: missing)), but one is scheduled "
+          + "every \(UnitFormatter.formatDuration(seconds: interval))",
         fix:
           "run 'keelson backups run' on \(scheduledBackups.map(\.host).joined(separator: ", ")), "
           + "and see 'keelson help scheduled-backups'")

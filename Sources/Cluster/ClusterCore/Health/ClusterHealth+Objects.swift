@@ -11,8 +11,8 @@ extension ClusterHealth {
   public func findings(about kind: String, namespace: String, name: String, node: String)
     -> [HealthFinding]
   {
-    let subject = Problem.subject(kind, namespace: namespace, name: name)
-    func isOn(_ node: String, _ finding: HealthFinding) -> Bool {
+    let subject = OperationalProblem.objectSubject(kind, namespace: namespace, name: name)
+    func isFindingOnNode(_ node: String, _ finding: HealthFinding) -> Bool {
       !node.isEmpty && (finding.host == node || isSingleHost && !finding.host.isEmpty)
     }
     return findings.filter { finding in
@@ -21,10 +21,10 @@ extension ClusterHealth {
       switch kind {
       case _ where finding.subject == subject: return true
       case "node":
-        return isOn(name, finding)
+        return isFindingOnNode(name, finding)
           && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank)
-          || isOn(name, finding) && [.ingressDown, .proxyDown, .dnsDown].contains(finding.id)
-      case "pod": return affectsTraffic && isOn(node, finding)
+          || isFindingOnNode(name, finding) && [.ingressDown, .proxyDown, .dnsDown].contains(finding.id)
+      case "pod": return affectsTraffic && isFindingOnNode(node, finding)
       case "service": return affectsTraffic
       case "ingress", "gateway", "httproute", "grpcroute":
         return finding.id == .podNetworkDown || finding.id == .ingressDown

@@ -10,7 +10,7 @@ extension ClusterHealth {
     var summaryRows = [["Store:", storeText]]
     if let largest = store.largest {
       let alarms = store.alarmNames.isEmpty ? "none" : store.alarmNames.joined(separator: ", ")
-      summaryRows += [["Size:", StoreHealth.usage(largest)], ["Alarms:", alarms]]
+      summaryRows += [["Size:", StoreHealth.quotaUsageText(largest)], ["Alarms:", alarms]]
     }
     if let api = snapshot.apiAddress {
       let holders =
@@ -22,7 +22,7 @@ extension ClusterHealth {
     let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
     let parts = [
       TextTable.indented.text(summaryRows.map { $0.map(\.printable) }),
-      TextTable.indented.text([titles] + snapshot.hosts.map { row($0).map(\.printable) }),
+      TextTable.indented.text([titles] + snapshot.hosts.map { tableRow($0).map(\.printable) }),
       findings.map(\.text).joined(), conclusion + "\n",
     ]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
@@ -30,7 +30,7 @@ extension ClusterHealth {
 
   private var conclusion: String {
     let count = findings.count { $0.severity != .info }
-    if count > 0 { return "\(Units.counted(count, "problem")) found." }
+    if count > 0 { return "\(UnitFormatter.pluralized(count, "problem")) found." }
     if findings.contains(where: { $0.id == .notChecked }) {
       return "No problems found, but some hosts could not be checked."
     }
@@ -44,14 +44,14 @@ extension ClusterHealth {
     let count = "\(store.healthyVoterCount) of \(store.voterCount) members healthy"
     guard hasQuorum else { return "no quorum, no leader" }
     return "\(count), leader \(store.leader?.name ?? "unknown"), tolerates "
-      + (tolerance == 0 ? "no failure" : Units.counted(tolerance, "failure"))
+      + (tolerance == 0 ? "no failure" : UnitFormatter.pluralized(tolerance, "failure"))
   }
 
   private var backupText: String {
     guard snapshot.backups != nil else { return "unknown" }
     let schedule = scheduledBackups.isEmpty && lastBackup != nil ? "; no scheduled backups" : ""
     guard let (host, success) = lastBackup else { return "none yet" + schedule }
-    return "\(Units.duration(seconds: age(of: success.time))) ago, \(success.location)"
+    return "\(UnitFormatter.formatDuration(seconds: ageInSeconds(of: success.time))) ago, \(success.location)"
       + (isSingleHost ? "" : " (\(host))")
       + (success.omittedVolumes.map { "; incomplete, without \($0.text)" } ?? "") + schedule
   }
@@ -62,21 +62,21 @@ extension ClusterHealth {
       ?? (host.report == nil ? "Unknown" : "OK")
   }
 
-  private func row(_ host: ObservedHost) -> [String] {
+  private func tableRow(_ host: ObservedHost) -> [String] {
     let start = [host.name, status(of: host), host.version ?? "?", nodeText(host)]
     guard let report = host.report else { return start + ["?", "?", "?", "?"] }
-    func expiry(isCA: Bool) -> String {
+    func earliestExpiryText(isCA: Bool) -> String {
       let end = report.certificates.filter { $0.isCA == isCA }.compactMap { $0.lifetime?.end }.min()
       return end.map {
-        Units.duration(seconds: ($0.milliseconds - report.time.milliseconds) / 1000)
+        UnitFormatter.formatDuration(seconds: ($0.milliseconds - report.time.milliseconds) / 1000)
       }
         ?? "-"
     }
     let offset = host.clockOffsetSeconds - medianClockOffset
     return start + [
-      report.disks.map(\.availableBytes).min().map(Units.bytes) ?? "?",
-      (offset < 0 ? "-" : "+") + Units.duration(seconds: abs(offset)), expiry(isCA: false),
-      expiry(isCA: true),
+      report.disks.map(\.availableBytes).min().map(UnitFormatter.formatBytes) ?? "?",
+      (offset < 0 ? "-" : "+") + UnitFormatter.formatDuration(seconds: abs(offset)), earliestExpiryText(isCA: false),
+      earliestExpiryText(isCA: true),
     ]
   }
 
@@ -106,7 +106,7 @@ extension ClusterHealth {
     ]
     let backup: JSONValue = [
       "summary": .string(backupText),
-      "ageSeconds": lastBackup.map { age(of: $0.success.time) }.json,
+      "ageSeconds": lastBackup.map { ageInSeconds(of: $0.success.time) }.json,
       "records": snapshot.backups.json,
     ]
     return [
@@ -138,7 +138,7 @@ extension ClusterHealth {
         ("host", finding.host), ("subject", finding.subject),
         ("cause", finding.cause?.rawValue ?? ""),
       ]
-      let pairs = labels.filter { !$1.isEmpty }.map { "\($0)=\"\(Self.escaped($1))\"" }
+      let pairs = labels.filter { !$1.isEmpty }.map { "\($0)=\"\(Self.escapedLabelValue($1))\"" }
       return "keelson_status_finding{\(pairs.joined(separator: ","))} 1\n"
     }
     return """
@@ -151,7 +151,7 @@ extension ClusterHealth {
       """ + series.filter { seen.insert($0).inserted }.joined()
   }
 
-  private static func escaped(_ value: String) -> String {
+  private static func escapedLabelValue(_ value: String) -> String {
     let bytes = value.utf8.flatMap { byte -> [UInt8] in
       switch byte {
       case UInt8(ascii: "\\"), UInt8(ascii: "\""): [UInt8(ascii: "\\"), byte]

@@ -2,10 +2,10 @@ import Base
 
 /// The findings for the problems that the components report themselves.
 extension ClusterHealth {
-  private struct Report {
+  private struct ProblemReport {
     let host: ObservedHost
     let component: String
-    let problem: Problem
+    let problem: OperationalProblem
 
     /// Reports with the same identity are one finding.
     var identity: [String] {
@@ -22,7 +22,7 @@ extension ClusterHealth {
   var problemFindings: [HealthFinding] {
     let reports = snapshot.hosts.flatMap { host in
       (host.report?.problems ?? []).map {
-        Report(host: host, component: $0.component, problem: $0.problem)
+        ProblemReport(host: host, component: $0.component, problem: $0.problem)
       }
     }
     // Several hosts can report the same object, or the same other host.
@@ -36,7 +36,7 @@ extension ClusterHealth {
       .filter { !broken.contains($0.host) }
   }
 
-  private func finding(of report: Report) -> HealthFinding {
+  private func finding(of report: ProblemReport) -> HealthFinding {
     let problem = report.problem
     let host = problem.kind == .peerIngress ? host(ofNode: problem.subject) : report.host
     let isAboutComponent = problem.subject.isEmpty
@@ -51,7 +51,7 @@ extension ClusterHealth {
 
   /// Returns whether a report is still relevant. A failed connection to another host is ignored if
   /// that host has no test pods, as with an earlier release, or has only just started.
-  private func isCurrent(_ report: Report) -> Bool {
+  private func isCurrent(_ report: ProblemReport) -> Bool {
     guard [.peerNetwork, .peerIngress].contains(report.problem.kind) else { return true }
     guard let peer = host(ofNode: report.problem.subject) else { return false }
     switch peer.response {
@@ -68,12 +68,12 @@ extension ClusterHealth {
   }
 
   /// Returns one finding for each host that the failed connections have in common.
-  private func peerFindings(_ reports: [Report]) -> [HealthFinding] {
+  private func peerFindings(_ reports: [ProblemReport]) -> [HealthFinding] {
     var (remaining, findings) = (reports, [HealthFinding]())
-    func endpointHosts(_ report: Report) -> [String] {
+    func endpointHosts(_ report: ProblemReport) -> [String] {
       [report.host.name, host(ofNode: report.problem.subject)?.name ?? ""]
     }
-    func weight(_ host: ObservedHost) -> [Int] {
+    func faultScore(_ host: ObservedHost) -> [Int] {
       let related = remaining.filter { endpointHosts($0).contains(host.name) }
       let isBroken = host.report?.problems.contains { $0.problem.kind == .podNetwork } ?? true
       return [
@@ -83,7 +83,7 @@ extension ClusterHealth {
     }
     while !remaining.isEmpty,
       let worst = snapshot.hosts.sorted(by: { $0.name < $1.name })
-        .max(by: { weight($0).lexicographicallyPrecedes(weight($1)) })
+        .max(by: { faultScore($0).lexicographicallyPrecedes(faultScore($1)) })
     {
       let related = remaining.filter { endpointHosts($0).contains(worst.name) }
       remaining.removeAll { endpointHosts($0).contains(worst.name) }
@@ -100,7 +100,7 @@ extension ClusterHealth {
   }
 }
 
-extension Problem.Kind {
+extension OperationalProblem.Kind {
   fileprivate var finding: HealthFinding.ID {
     switch self {
     case .podNetwork, .peerNetwork: .podNetworkDown

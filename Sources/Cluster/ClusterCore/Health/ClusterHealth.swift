@@ -52,7 +52,7 @@ public struct ClusterHealth: Sendable {
         .addOnDown, subject: $0.name, "the add-on \($0.name) does not work: \($0.reason)",
         fix: "run '\($0.command)'")
     }
-    allFindings = HealthFinding.ordered(
+    allFindings = HealthFinding.sortedCausesFirst(
       hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
         + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
         + untestedNetworkFindings)
@@ -104,7 +104,7 @@ public struct ClusterHealth: Sendable {
         return HealthFinding(
           .memberDown, host: member.host, subject: member.name,
           "store member \(member.name) \(state ?? "does not respond: \(failure)")" + toleranceText,
-          fix: host.map { HostCheck(host: $0, cluster: self).restartFix(member.name) }
+          fix: host.map { HostCheck(host: $0, cluster: self).restartAdvice(member.name) }
             ?? "start the member, or remove it with 'keelson store member remove'")
       }
       if member.isDiskStalled {
@@ -177,7 +177,7 @@ public struct ClusterHealth: Sendable {
       let others = controlPlane.filter { !host.roles.isServer || VersionSkew.isOlder(version, $0) }
       let tooNew = host.roles.contains(.controlPlane) ? [] : controlPlane.prefix(1)
       let other = (others + tooNew).last {
-        VersionSkew.violation(to: version, roles: host.roles, controlPlane: $0) != nil
+        VersionSkew.skewViolation(to: version, roles: host.roles, controlPlane: $0) != nil
       }
       guard let other else { return nil }
       return HealthFinding(

@@ -2,16 +2,16 @@
 extension HealthFinding {
   /// Marks the consequences, and sorts by severity and then with causes first. The cause of a
   /// critical finding is critical too.
-  static func ordered(_ findings: [HealthFinding]) -> [HealthFinding] {
+  static func sortedCausesFirst(_ findings: [HealthFinding]) -> [HealthFinding] {
     var findings = findings.sorted { $0.id.rank < $1.id.rank }
     for index in findings.indices.reversed() where findings[index].severity == .critical {
-      for cause in 0..<index where findings[cause].explains(findings[index]) {
+      for cause in 0..<index where findings[cause].isCauseOf(findings[index]) {
         findings[cause].severity = .critical
       }
     }
     var roots: [HealthFinding] = []
     for (index, effect) in findings.enumerated() {
-      if !effect.isOutage { findings[index].cause = roots.first { $0.explains(effect) }?.id }
+      if !effect.isOutage { findings[index].cause = roots.first { $0.isCauseOf(effect) }?.id }
       if findings[index].cause == nil { roots.append(effect) }
     }
     return findings.sorted { $0.severity.rank < $1.severity.rank }
@@ -28,7 +28,7 @@ extension HealthFinding {
   ]
   private static let memberFindingIDs: Set<ID> = [.memberDown, .memberIsolated]
 
-  private func explains(_ effect: HealthFinding) -> Bool {
+  private func isCauseOf(_ effect: HealthFinding) -> Bool {
     let isSameHost = !host.isEmpty && host == effect.host
     let isProcess = Self.processFindingIDs.contains(effect.id)
     let isMember = Self.memberFindingIDs.contains(effect.id)

@@ -115,7 +115,7 @@ public struct ObservedHost: Sendable {
 
   /// Sets the clock offset from the local times around the request. Network and processing delays
   /// can only reduce the result, so a slow host is never mistaken for one with a wrong clock.
-  public mutating func measureClock(sent: WallTime, received: WallTime) {
+  public mutating func setClockOffset(sent: WallTime, received: WallTime) {
     guard let time = report?.time else { return }
     let nearest = min(max(time, sent), received)
     clockOffsetSeconds = (time.milliseconds - nearest.milliseconds) / 1000

@@ -12,7 +12,7 @@ struct HostCheck {
     var result = host.nodes.flatMap(findings(of:))
     if host.isJoining {
       result.append(
-        finding(
+        makeFinding(
           .hostJoining, severity: .info, "\(host.name) has not finished joining the cluster",
           fix: "if 'keelson join' was interrupted, run 'keelson up' on \(host.name)\n"
             + "after a restore, run 'keelson up --server ADDRESS' there, with the address of the "
@@ -23,13 +23,13 @@ struct HostCheck {
     result += certificateFindings(report) + report.components.flatMap { findings(of: $0, report) }
     if report.isHistoryFailing {
       result.append(
-        finding(
+        makeFinding(
           .historyFailing, "the cluster history is not being recorded\(onHost)",
           fix: "fix the error that 'keelson history' or the API server's log shows"))
     }
     if report.unreadableKeys > 0 {
       result.append(
-        finding(
+        makeFinding(
           .unreadableKeys,
           "Unreadable keys in the store: \(report.unreadableKeys). The API server's log on "
             + "\(host.name) lists them", fix: "restore or delete them: 'keelson help apiserver'"))
@@ -37,7 +37,7 @@ struct HostCheck {
     return result
   }
 
-  private func finding(
+  private func makeFinding(
     _ id: HealthFinding.ID, severity: HealthFinding.Severity = .warning, subject: String = "",
     _ message: String, fix: String
   ) -> HealthFinding {
@@ -48,7 +48,7 @@ struct HostCheck {
   private var onHost: String { cluster.isSingleHost ? "" : " on \(host.name)" }
   private var startFix: String { "run '\(cluster.snapshot.startCommand)'\(onHost)" }
 
-  func restartFix(_ process: String) -> String {
+  func restartAdvice(_ process: String) -> String {
     let log = (host.report.map { $0.directory + "/" } ?? "") + "logs/\(process).log"
     return "fix the error in \(log)\(onHost), then run '\(cluster.snapshot.startCommand)'"
       + (onHost.isEmpty ? "" : " there")
@@ -67,34 +67,34 @@ struct HostCheck {
     let title = "\(host.name) (\(host.address))"
     let tolerance = member?.isVoter == true ? cluster.toleranceText : ""
     switch host.response {
-    case .report, .unsupported: return notChecked("it runs an older release", fix: "")
+    case .report, .unsupported: return notCheckedFinding("it runs an older release", fix: "")
     case .refused
     where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
-      return finding(
+      return makeFinding(
         .hostStopped, "Keelson is not running on \(title)" + tolerance,
         fix: "\(startFix)\nif the host was reinstalled, join it with a token from 'keelson token "
           + "create --replace \(host.name)'")
     case .refused:
       // Older releases listen on this port only on control plane hosts.
       let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
-      if isControlPlane || isCurrent == true { return hostAgentDown("is not running") }
-      return notChecked("it runs an older release, or its host agent is not running", fix: "")
-    case .failed(let reason): return hostAgentDown("does not respond: \(reason)")
+      if isControlPlane || isCurrent == true { return hostAgentDownFinding("is not running") }
+      return notCheckedFinding("it runs an older release, or its host agent is not running", fix: "")
+    case .failed(let reason): return hostAgentDownFinding("does not respond: \(reason)")
     case .unreachable(let reason) where isAlive == false || isAlive == nil && isControlPlane:
-      return finding(
+      return makeFinding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)" + tolerance,
         fix: "start the host and check its network; if it is running, run 'keelson status' there\n"
           + lostHostFix)
     case .unreachable(let reason) where host.isKubeletPortUnreachable && heartbeat == true:
-      return finding(
+      return makeFinding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)",
         fix: "its node sent a heartbeat recently, so the host's address may have changed; run "
           + "'keelson status' there\notherwise, check that the host is running, and open its TCP "
           + "ports 6444 and 10250")
     case .unreachable(let reason):
       let fix = "check that the host is running, and that its TCP port 6444 is open to this host"
-      guard isControlPlane else { return notChecked(reason, fix: fix) }
-      return finding(
+      guard isControlPlane else { return notCheckedFinding(reason, fix: fix) }
+      return makeFinding(
         .hostAgentDown, subject: "keeper", "the host agent on \(title) is unreachable: \(reason)",
         fix: fix)
     }
@@ -114,16 +114,16 @@ struct HostCheck {
       + (controlPlane.name == cluster.local?.name ? "" : " on \(controlPlane.name)")
   }
 
-  private func hostAgentDown(_ state: String) -> HealthFinding {
-    finding(
+  private func hostAgentDownFinding(_ state: String) -> HealthFinding {
+    makeFinding(
       .hostAgentDown, subject: "keeper",
       "the host agent\(onHost) \(state); the host's other components were not checked",
-      fix: restartFix("keeper"))
+      fix: restartAdvice("keeper"))
   }
 
-  private func notChecked(_ reason: String, fix: String) -> HealthFinding {
+  private func notCheckedFinding(_ reason: String, fix: String) -> HealthFinding {
     let node = host.roles.contains(.node) && host.nodes.isEmpty ? "node, " : ""
-    return finding(
+    return makeFinding(
       .notChecked, severity: .info,
       "could not check the \(node)components, disk, clock and certificates of \(host.name): "
         + reason, fix: fix.isEmpty ? "run 'keelson status' on \(host.name)" : fix)
@@ -133,14 +133,14 @@ struct HostCheck {
     var result: [HealthFinding] = []
     if report.uptimeSeconds == nil {
       result.append(
-        finding(
+        makeFinding(
           .hostStopped,
           severity: cluster.isSingleHost && cluster.store.hasQuorum != true ? .critical : .warning,
           "the cluster supervisor is not running\(onHost)", fix: startFix))
     }
     if let pid = report.hungSupervisorPID {
       result.append(
-        finding(
+        makeFinding(
           .supervisorHung,
           "the cluster supervisor\(onHost) does not respond, so it restarts no processes, renews "
             + "no certificates and takes no backups",
@@ -149,22 +149,22 @@ struct HostCheck {
     }
     if !report.hasAddress {
       result.append(
-        finding(
+        makeFinding(
           .addressChanged, "\(host.name) no longer has its address \(host.address)",
           fix: "restore the address, or run 'keelson up --address NEW_ADDRESS' on that host"))
     }
     if report.registration == .removed {
       result.append(
-        finding(
+        makeFinding(
           .hostRemoved, "\(host.name) was removed from the cluster",
           fix: "run 'keelson reset --force'\(onHost), then join again"))
     } else if report.registration == .missing {
       result.append(
-        finding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: startFix))
+        makeFinding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: startFix))
     }
     if !report.reachesStore, !cluster.isSingleHost {
       result.append(
-        finding(
+        makeFinding(
           .storeUnreachable, "\(host.name) cannot reach the store",
           fix: "check that a majority of the members is running, and that \(host.name) can connect "
             + "to TCP port \(host.roles.isServer ? 2379 : 2381) of the store hosts"))
@@ -176,9 +176,9 @@ struct HostCheck {
     let offset = host.clockOffsetSeconds - cluster.medianClockOffset
     guard offset.magnitude > Self.clockSkewSecondsMax else { return [] }
     return [
-      finding(
+      makeFinding(
         .clockSkew,
-        "the clock of \(host.name) is \(Units.duration(seconds: abs(offset))) "
+        "the clock of \(host.name) is \(UnitFormatter.formatDuration(seconds: abs(offset))) "
           + "\(offset > 0 ? "ahead of" : "behind") the other hosts",
         fix: "synchronize the clocks, for example with systemd-timesyncd or chrony")
     ]
@@ -187,21 +187,21 @@ struct HostCheck {
   private func finding(of disk: HostHealth.Disk) -> HealthFinding? {
     let title = "the disk of \(disk.path)\(onHost)"
     if let failure = disk.failure {
-      return finding(
+      return makeFinding(
         .diskReadOnly, subject: disk.path, "\(title) is not writable: \(failure)",
         fix: "look for disk errors with 'dmesg'\(onHost), repair the file system, and reboot")
     }
     if disk.lacksInodes {
-      return finding(
+      return makeFinding(
         .diskFull, subject: disk.path, "\(title) has no free inodes",
         fix: "delete files\(onHost); 'df -i' shows the inodes; the components recover automatically"
       )
     }
     guard disk.isAlmostFull else { return nil }
-    return finding(
+    return makeFinding(
       disk.isFull ? .diskFull : .diskAlmostFull, subject: disk.path,
       "\(title) is \(disk.isFull ? "full" : "almost full"): "
-        + "\(Units.bytes(disk.availableBytes)) of \(Units.bytes(disk.totalBytes)) free",
+        + "\(UnitFormatter.formatBytes(disk.availableBytes)) of \(UnitFormatter.formatBytes(disk.totalBytes)) free",
       fix: "free up disk space\(onHost); the components recover automatically")
   }
 
@@ -224,11 +224,11 @@ struct HostCheck {
           case let lifetime? where lifetime.startsInFuture(at: now): "is not valid yet"
           case let lifetime? where lifetime.end <= now: "expired at \(lifetime.end.rfc3339)"
           case let lifetime?:
-            "expires in \(Units.duration(seconds: (lifetime.end.milliseconds - now.milliseconds) / 1000))"
+            "expires in \(UnitFormatter.formatDuration(seconds: (lifetime.end.milliseconds - now.milliseconds) / 1000))"
               + " and was not renewed"
           }
         let more = group.count > 1 ? "; 'keelson certs' lists \(group.count - 1) more" : ""
-        return finding(
+        return makeFinding(
           id, subject: first.name,
           "the \(first.isCA ? "CA" : "certificate") \(first.name)\(onHost) \(state)\(more)",
           fix: "check the clock, then run 'keelson certs renew'\(onHost)"
@@ -241,7 +241,7 @@ struct HostCheck {
   private func findings(of component: HostHealth.Component, _ report: HostHealth) -> [HealthFinding]
   {
     var result = component.problems.map {
-      finding(
+      makeFinding(
         .networkProblem, subject: component.name, "\(component.name)\(onHost): \($0)",
         fix: "see \(report.directory)/logs/\(component.name).log and 'keelson help networking'")
     }
@@ -254,10 +254,10 @@ struct HostCheck {
       : id == .nodeAgentDown && lacksHeartbeat ? "is running, but sends no heartbeats" : nil
     if let state {
       result.append(
-        finding(
+        makeFinding(
           id, subject: component.name, "\(title) \(component.name)\(onHost) \(state)",
           fix: (component.state == .crashLooping ? "" : "unless it is only starting, ")
-            + restartFix(component.name)))
+            + restartAdvice(component.name)))
     }
     return result
   }
@@ -265,20 +265,20 @@ struct HostCheck {
   private func findings(of node: NodeHealth) -> [HealthFinding] {
     guard node.hasHeartbeat else {
       return [
-        finding(
+        makeFinding(
           .nodeNotReady, subject: node.name, "node \(node.name) sends no heartbeats",
-          fix: restartFix(node.name))
+          fix: restartAdvice(node.name))
       ]
     }
     let notReady = node.notReady.map {
-      finding(
+      makeFinding(
         .nodeNotReady, subject: node.name, "node \(node.name) is not ready: \($0)",
         fix: node.isShuttingDown
           ? "if 'keelson down' was interrupted, \(startFix)\notherwise, see 'keelson help nodes'"
           : "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
     }
     let containers = node.containerFailure.map {
-      finding(
+      makeFinding(
         .containersUnavailable, subject: node.name,
         "node \(node.name) cannot start containers: \($0)",
         fix: "fix this\(onHost), then run 'keelson up'")
@@ -288,7 +288,7 @@ struct HostCheck {
         let resource =
           ["DiskPressure": "disk space or inodes", "MemoryPressure": "memory"][pressure]
           ?? "process IDs"
-        return finding(
+        return makeFinding(
           .nodePressure, subject: "\(node.name)/\(pressure)",
           "node \(node.name) has the condition \(pressure), so it evicts pods and rejects new ones",
           fix: "free up \(resource)\(onHost); by default, the condition clears 5 minutes later")

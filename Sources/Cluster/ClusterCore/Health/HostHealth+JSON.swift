@@ -75,10 +75,10 @@ extension NodeHealth: JSONRecord {
 extension HostHealth.ComponentProblem: JSONRepresentable {
   /// A kind of a later release counts as `other`.
   public static func decode(_ json: JSONValue) -> Self? {
-    func text(_ name: String) -> String { json[name]?.string ?? "" }
-    let kind = Problem.Kind(rawValue: text("kind")) ?? .other
-    let problem = Problem(kind, subject: text("subject"), text("message"), fix: text("fix"))
-    return Self(problem, of: text("component"))
+    func stringField(_ name: String) -> String { json[name]?.string ?? "" }
+    let kind = OperationalProblem.Kind(rawValue: stringField("kind")) ?? .other
+    let problem = OperationalProblem(kind, subject: stringField("subject"), stringField("message"), fix: stringField("fix"))
+    return Self(problem, of: stringField("component"))
   }
 
   public var json: JSONValue {

@@ -49,9 +49,9 @@ public struct HostHealth: Hashable, Sendable {
   /// A problem that a process has reported.
   public struct ComponentProblem: Hashable, Sendable {
     public let component: String
-    public let problem: Problem
+    public let problem: OperationalProblem
 
-    public init(_ problem: Problem, of component: String) {
+    public init(_ problem: OperationalProblem, of component: String) {
       (self.component, self.problem) = (component, problem)
     }
   }

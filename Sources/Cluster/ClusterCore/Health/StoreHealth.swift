@@ -35,7 +35,7 @@ public struct StoreHealth: Sendable {
   /// The leader. A partitioned leader briefly still claims leadership, so it must also serve reads.
   var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
   var largest: MemberHealth? {
-    members.filter { $0.failure == nil }.max { Self.percent($0) < Self.percent($1) }
+    members.filter { $0.failure == nil }.max { Self.quotaUsedPercent($0) < Self.quotaUsedPercent($1) }
   }
   var alarmNames: [String] { Set(members.flatMap(\.alarms).map(\.name)).sorted() }
 
@@ -44,13 +44,13 @@ public struct StoreHealth: Sendable {
     isComplete ? max(0, healthyVoterCount - (voterCount / 2 + 1)) : nil
   }
 
-  static func percent(_ member: MemberHealth) -> Int64 {
+  static func quotaUsedPercent(_ member: MemberHealth) -> Int64 {
     guard member.quotaBytes > 0 else { return 0 }
     return Int64(min(1e6, 100 * Double(member.sizeBytes) / Double(member.quotaBytes)))
   }
 
-  static func usage(_ member: MemberHealth) -> String {
-    "\(Units.bytes(member.sizeBytes)) of \(Units.bytes(member.quotaBytes)) (\(percent(member))%)"
+  static func quotaUsageText(_ member: MemberHealth) -> String {
+    "\(UnitFormatter.formatBytes(member.sizeBytes)) of \(UnitFormatter.formatBytes(member.quotaBytes)) (\(quotaUsedPercent(member))%)"
   }
 
   /// The findings about active alarms. These need no quorum.
@@ -58,7 +58,7 @@ public struct StoreHealth: Sendable {
     var seen: Set<[String]> = []
     return members.flatMap(\.alarms).compactMap { name, id in
       guard seen.insert(name == "NOSPACE" ? [name] : [name, id]).inserted else { return nil }
-      if name == "NOSPACE" { return largest.map(noSpace) }
+      if name == "NOSPACE" { return largest.map(noSpaceFinding) }
       let member = members.first { $0.id == id }
       let (host, subject) = (member?.host ?? "", member?.name ?? id)
       guard name == "CORRUPT" else {
@@ -79,28 +79,28 @@ public struct StoreHealth: Sendable {
 
   /// Returns a finding if the store is close to its quota.
   var quota: [HealthFinding] {
-    guard let largest, Self.percent(largest) >= Self.warningPercent else { return [] }
+    guard let largest, Self.quotaUsedPercent(largest) >= Self.warningPercent else { return [] }
     return [
       HealthFinding(
-        .storeAlmostFull, "the store uses \(Self.usage(largest)), and rejects writes at its quota",
-        fix: spaceFix(largest))
+        .storeAlmostFull, "the store uses \(Self.quotaUsageText(largest)), and rejects writes at its quota",
+        fix: noSpaceAdvice(largest))
     ]
   }
 
-  private func noSpace(_ member: MemberHealth) -> HealthFinding {
-    let isBelowThreshold = Self.percent(member) < Self.alarmClearPercent
+  private func noSpaceFinding(_ member: MemberHealth) -> HealthFinding {
+    let isBelowThreshold = Self.quotaUsedPercent(member) < Self.alarmClearPercent
     return HealthFinding(
       .noSpaceAlarm, severity: .critical,
-      "alarm NOSPACE: the store uses \(Self.usage(member)); objects cannot be created or changed",
+      "alarm NOSPACE: the store uses \(Self.quotaUsageText(member)); objects cannot be created or changed",
       fix: isBelowThreshold
         ? "the alarm clears by itself once the largest request fits; to clear it now, run "
           + "'keelson store alarm disarm'"
-        : spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
+        : noSpaceAdvice(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
     )
   }
 
   /// A graceful deletion and a finalizer first update the object, which the alarm prevents.
-  private func spaceFix(_ member: MemberHealth) -> String {
+  private func noSpaceAdvice(_ member: MemberHealth) -> String {
     let quota = min(member.quotaBytes, .max / 2) * 2
     return """
       delete large objects that you do not need, such as ConfigMaps and Secrets; for a pod, run \

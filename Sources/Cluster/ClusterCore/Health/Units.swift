@@ -1,7 +1,7 @@
 /// Formats amounts for the health report.
-enum Units {
+enum UnitFormatter {
   /// Returns a size such as `1.5 GiB`.
-  static func bytes(_ count: Int64) -> String {
+  static func formatBytes(_ count: Int64) -> String {
     let units: [(name: String, shift: Int64)] = [("TiB", 40), ("GiB", 30), ("MiB", 20)]
     let unit = units.first { count >> $0.shift > 0 } ?? ("KiB", 10)
     let tenths = (max(0, count) >> (unit.shift - 10)) * 10 / 1024
@@ -9,13 +9,13 @@ enum Units {
   }
 
   /// Returns a duration such as `90s`, `5m`, `36h` or `12d`.
-  static func duration(seconds: Int64) -> String {
+  static func formatDuration(seconds: Int64) -> String {
     let units: [(name: String, seconds: Int64)] = [("d", 86_400), ("h", 3600), ("m", 60)]
     let unit = units.first { seconds / $0.seconds >= 2 } ?? ("s", 1)
     return "\(max(0, seconds) / unit.seconds)\(unit.name)"
   }
 
-  static func counted(_ count: Int, _ noun: String) -> String {
+  static func pluralized(_ count: Int, _ noun: String) -> String {
     "\(count) \(noun)\(count == 1 ? "" : "s")"
   }
 }

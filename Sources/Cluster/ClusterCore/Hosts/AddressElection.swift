@@ -9,7 +9,7 @@ public import Base
 /// Missing claims do not distinguish a failed holder from a network partition, but ARP does. While
 /// another host responds to ARP for the address, only a host that has just reached a quorum may
 /// hold it.
-public struct AddressElection: Sendable {
+public struct VirtualIPElection: Sendable {
   /// The message that the holder sends to all other control plane hosts on each tick.
   public struct Claim: Hashable, Sendable {
     public let holder: IPv4Address

@@ -26,21 +26,21 @@ public struct HostAgentReport: Hashable, JSONRecord {
 
   public static let jsonDefaults = HostAgentReport(version: "")
   public static let jsonMembers: Members = [
-    .required("version", \.version) { printable($0) },
+    .required("version", \.version) { printableFirstLine($0) },
     .optional("hasHostCertificates", \.hasHostCertificates), .optional("settingsID", \.settingsID),
     .required("state", \.state), .optional("reason", \.printableReason),
-    .optional("overrides", \.overrides) { $0.map(printable) },
+    .optional("overrides", \.overrides) { $0.map(printableFirstLine) },
     .optional("authoritiesGeneration", \.caGeneration),
   ]
 
   private var printableReason: String {
-    get { Self.printable(reason) }
-    set { reason = Self.printable(newValue) }
+    get { Self.printableFirstLine(reason) }
+    set { reason = Self.printableFirstLine(newValue) }
   }
 
   /// Returns the start of the first line, in printable ASCII, because a node writes these strings
   /// and a terminal shows them.
-  private static func printable(_ text: String) -> String {
+  private static func printableFirstLine(_ text: String) -> String {
     let line = text.utf8.prefix { $0 != 10 }.prefix(400)
     return String(decoding: line.map { (32..<127).contains($0) ? $0 : 63 }, as: UTF8.self)
   }

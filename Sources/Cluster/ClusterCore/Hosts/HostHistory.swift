@@ -39,7 +39,7 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Adds the store's current hosts and the uids of removed ones.
-  public mutating func record(_ hostList: HostList, removed uids: Set<String>) {
+  public mutating func recordHosts(_ hostList: HostList, removed uids: Set<String>) {
     removed.formUnion(uids)
     for host in hostList.hosts { seen[host.uid] = host }
     for uid in removed { seen[uid] = nil }
@@ -50,7 +50,7 @@ public struct HostHistory: Hashable, Sendable {
 
   /// Adds the store's revocations. They extend to the CNs that all servers share as soon as no
   /// remaining server depends on those. A restore does not undo either.
-  public mutating func record(
+  public mutating func recordRevocations(
     _ added: [String: HostRevocation], hosts: HostList, reports: [String: HostAgentReport]
   ) {
     revocations.merge(added) { known, new in known.includesSharedNames ? known : new }

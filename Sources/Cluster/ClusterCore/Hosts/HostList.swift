@@ -44,9 +44,9 @@ public struct HostList: Hashable, Sendable {
   ///
   /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
   /// host is repeating an interrupted join.
-  public func admit(
+  public func admittedRecord(
     _ joiningHost: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
-    replacing replaced: JoinGrant.ReplacedHost? = nil, hasNode: Bool = false
+    replacing replaced: JoinTokenGrant.ReplacedHost? = nil, hasNode: Bool = false
   ) throws(Rejection) -> Host {
     if let validationError = joiningHost.validationError { throw Rejection(validationError) }
     var host = Host(name: joiningHost.name, address: joiningHost.address, roles: joiningHost.roles)
@@ -109,7 +109,7 @@ public struct HostList: Hashable, Sendable {
 
   /// Returns the host's record, and throws if the cluster cannot run without the host.
   @discardableResult
-  public func checkRemoval(of name: String) throws(Rejection) -> Host {
+  public func requireRemovableHost(of name: String) throws(Rejection) -> Host {
     guard let host = self[name] else { throw Rejection("host \"\(name)\" not found") }
     for role in [HostRoles.store, .controlPlane]
     where host.roles.contains(role) && servers.hosts(with: role, excluding: name).isEmpty {

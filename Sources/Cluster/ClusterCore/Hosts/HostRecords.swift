@@ -89,7 +89,7 @@ extension HostHistory {
   /// Adds the hosts, removals and revocations that the store has.
   public mutating func record(_ records: HostRecords) {
     let list = records.list
-    record(list, removed: records.removed)
-    record(records.revocations, hosts: list, reports: records.reports)
+    recordHosts(list, removed: records.removed)
+    recordRevocations(records.revocations, hosts: list, reports: records.reports)
   }
 }

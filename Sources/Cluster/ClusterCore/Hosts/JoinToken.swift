@@ -41,7 +41,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
 
 /// The store's record of a join token. It has only a hash of the secret, so it cannot be used to
 /// join.
-public struct JoinGrant: Hashable, Sendable {
+public struct JoinTokenGrant: Hashable, Sendable {
   /// The SHA-256 of the secret.
   private let digest: String
   /// The roles that a joining host may request.

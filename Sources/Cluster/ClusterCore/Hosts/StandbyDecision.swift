@@ -4,7 +4,7 @@ public import Base
 ///
 /// The standby is the first live host by name. Two standbys only send duplicate notifications, so
 /// no lock is needed.
-public struct StandbyDecision: Sendable {
+public struct StandbyDecider: Sendable {
   /// Whether this host should be the standby, and since when.
   private var state: (isWanted: Bool, since: Instant)?
 
@@ -23,7 +23,7 @@ public struct StandbyDecision: Sendable {
   public init() {}
 
   /// `owner` is nil if the add-on is not enabled.
-  public mutating func step(
+  public mutating func nextStep(
     localHost: String, owner: String?, liveHosts: Set<String>, isRunning: Bool, at now: Instant
   ) -> Step? {
     guard let owner, owner != localHost else {

@@ -8,10 +8,10 @@ public enum VersionSkew {
   /// Returns why a host of that version cannot work with the control plane, or nil if it can.
   /// Servers are upgraded one at a time, so they may differ by one minor version in either
   /// direction.
-  public static func violation(
+  public static func skewViolation(
     to version: String, roles: HostRoles, controlPlane: String
   ) -> String? {
-    guard let hostRelease = release(version), let other = release(controlPlane) else {
+    guard let hostRelease = majorAndMinor(version), let other = majorAndMinor(controlPlane) else {
       return "cannot compare this host's version \"\(version)\" "
         + "with the control plane version \"\(controlPlane)\""
     }
@@ -28,8 +28,8 @@ public enum VersionSkew {
 
   /// Compares two versions by all their numbers, including the patch number.
   static func isOlder(_ version: String, _ other: String) -> Bool {
-    func numbers(_ text: String) -> [Int] { text.split(byte: ".").map { Int($0) ?? 0 } }
-    return numbers(version).lexicographicallyPrecedes(numbers(other))
+    func versionNumbers(_ text: String) -> [Int] { text.split(byte: ".").map { Int($0) ?? 0 } }
+    return versionNumbers(version).lexicographicallyPrecedes(versionNumbers(other))
   }
 
   /// Returns why a host of that version cannot join a cluster that uses BGP, or nil if it can.
@@ -40,7 +40,7 @@ public enum VersionSkew {
       + "install version 0.1.6 or later on this host"
   }
 
-  private static func release(_ text: String) -> (major: Int, minor: Int)? {
+  private static func majorAndMinor(_ text: String) -> (major: Int, minor: Int)? {
     let numbers = text.split(byte: ".").prefix(2).compactMap { UInt16($0) }
     return numbers.count == 2 ? (Int(numbers[0]), Int(numbers[1])) : nil
   }

@@ -5,7 +5,7 @@ public struct JoinRequest: Hashable, Sendable {
   public var joiningHost: Host
   public var podRange: IPv4Range
   public var apiAddress: IPv4Address?
-  public var replaced: JoinGrant.ReplacedHost?
+  public var replaced: JoinTokenGrant.ReplacedHost?
   /// Whether a Node has the joining host's name.
   public var hasNode = false
 
@@ -15,7 +15,7 @@ public struct JoinRequest: Hashable, Sendable {
 
   /// Returns the record to store. `digest` hashes a string with the joining host's secret, so every
   /// host can read the uid, but only that host can repeat its join.
-  public func record(in list: HostList, history: HostHistory, digest: (String) -> String)
+  public func admittedRecord(in list: HostList, history: HostHistory, digest: (String) -> String)
     throws(HostList.Rejection) -> Host
   {
     // The uid of a removed host is never used again.
@@ -23,19 +23,19 @@ public struct JoinRequest: Hashable, Sendable {
     repeat {
       uid = String(digest(uid).prefix(Host.uidLength))
     } while history.removed.contains(uid)
-    return try history.includingMissing(list).admit(
+    return try history.includingMissing(list).admittedRecord(
       joiningHost, as: uid, podRange: podRange, apiAddress: apiAddress, replacing: replaced,
       hasNode: hasNode)
   }
 }
 
 /// The name and the uids in a host's client certificate.
-public struct HostCertificate: Hashable, Sendable {
+public struct HostCertificateIdentity: Hashable, Sendable {
   public let name: String
   public let uids: [String]
 
   /// The response to a request for new certificates.
-  public enum Renewal: Hashable, Sendable {
+  public enum RenewalDecision: Hashable, Sendable {
     case issue(Host)
     /// The store has lost the node's record, so it is written before certificates are issued.
     case register(Host)
@@ -55,16 +55,16 @@ public struct HostCertificate: Hashable, Sendable {
 
   /// Returns the record for a renewal while the store is down, because the store may be waiting for
   /// this host's member. That member can be a voter before its host is in `servers`.
-  public func server(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
+  public func serverRecord(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
   {
     let known = history.includingMissing(servers)
     return known[name]?.roles.isServer == true ? try host(in: known) : nil
   }
 
   /// `claimed` is the record in the request, and `list` has no removed hosts.
-  public func renewal(
+  public func decideRenewal(
     claiming claimed: Host?, in list: HostList, podRange: IPv4Range, apiAddress: IPv4Address?
-  ) throws(HostList.Rejection) -> Renewal {
+  ) throws(HostList.Rejection) -> RenewalDecision {
     guard let node = claimed, node.roles == .node, list[node.name]?.uid != node.uid else {
       return .issue(try host(in: list))
     }

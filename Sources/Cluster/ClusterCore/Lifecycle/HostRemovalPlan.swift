@@ -28,20 +28,20 @@ public enum HostRemovalPlan {
   }
 
   /// Returns the record that `keelson hosts remove` on the host `localHost` removes.
-  public static func record(named name: String, in list: HostList, localHost: Host, isRunning: Bool)
+  public static func recordToRemove(named name: String, in list: HostList, localHost: Host, isRunning: Bool)
     throws(LifecycleError) -> Host
   {
     if name == localHost.name { throw .removalOfLocalHost(name) }
-    let host = try removable(name, in: list)
+    let host = try requireRemovableHost(name, in: list)
     if isRunning { throw .removalOfRunningHost(name) }
     return host
   }
 
   /// Returns the record that `keelson reset` removes, or nil if the cluster has removed it already.
-  public static func record(leaving localHost: Host, in list: HostList) throws(LifecycleError)
+  public static func recordToRemove(leaving localHost: Host, in list: HostList) throws(LifecycleError)
     -> Host?
   {
-    list.contains(localHost) ? try removable(localHost.name, in: list) : nil
+    list.contains(localHost) ? try requireRemovableHost(localHost.name, in: list) : nil
   }
 
   /// `record` is nil if the cluster is not notified of the reset.
@@ -53,7 +53,7 @@ public enum HostRemovalPlan {
   }
 
   /// Returns a warning if the store tolerates fewer failures without the host.
-  public static func toleranceWarning(removing host: Host, from list: HostList) -> String? {
+  public static func faultToleranceWarning(removing host: Host, from list: HostList) -> String? {
     let remaining = list.servers.hosts(with: .store, excluding: host.name).count
     guard host.roles.contains(.store), host.isServing, remaining > 0, remaining.isMultiple(of: 2)
     else { return nil }
@@ -74,9 +74,9 @@ public enum HostRemovalPlan {
       + "('kubectl get pv' lists them)."
   }
 
-  private static func removable(_ name: String, in list: HostList) throws(LifecycleError) -> Host {
+  private static func requireRemovableHost(_ name: String, in list: HostList) throws(LifecycleError) -> Host {
     do {
-      return try list.checkRemoval(of: name)
+      return try list.requireRemovableHost(of: name)
     } catch {
       throw .removalRejected(error)
     }

@@ -3,9 +3,9 @@ public struct MemberPlan: Hashable, Sendable {
   /// The name and the peer URL that the host's member has, or will have.
   public let name: String
   public let peerURL: String
-  public let members: [Entry]
+  public let members: [MemberEntry]
 
-  public struct Entry: Hashable, Sendable {
+  public struct MemberEntry: Hashable, Sendable {
     public let id: UInt64
     /// Empty until the member has started.
     public var name: String
@@ -21,12 +21,12 @@ public struct MemberPlan: Hashable, Sendable {
     case add(peerURL: String)
   }
 
-  public init(name: String, peerURL: String, members: [Entry]) {
+  public init(name: String, peerURL: String, members: [MemberEntry]) {
     (self.name, self.peerURL, self.members) = (name, peerURL, members)
   }
 
   /// The host's member. After an interrupted change of the address, only the name matches.
-  public var entry: Entry? {
+  public var entry: MemberEntry? {
     members.first { $0.name == name } ?? members.first { $0.peerURLs.contains(peerURL) }
   }
 

@@ -63,14 +63,14 @@ public struct RegistrationPlan: Hashable, Sendable {
   }
 
   /// Returns the record that makes the other hosts use a host's servers.
-  public static func announcement(of host: Host, in list: HostList) throws(LifecycleError) -> Host {
+  public static func announcedRecord(of host: Host, in list: HostList) throws(LifecycleError) -> Host {
     guard list.hosts.isEmpty || list.contains(host) else { throw .hostRemoved(host.name) }
     var serving = host
     serving.isServing = true
     return serving
   }
 
-  private var mismatch: Host.Mismatch? {
+  private var mismatch: Host.RecordMismatch? {
     list.contains(host) ? list[host.name].flatMap(host.mismatch(with:)) : nil
   }
 
@@ -80,7 +80,7 @@ public struct RegistrationPlan: Hashable, Sendable {
 extension HostHistory {
   /// Returns the record for a host that the store has lost. Throws if the host was removed or
   /// conflicts with another.
-  public func record(registering host: Host, in list: HostList) throws(HostList.Rejection) -> Host {
+  public func hostRecord(registering host: Host, in list: HostList) throws(HostList.Rejection) -> Host {
     try checkRegistration(of: host, in: list)
     return list.hosts.first { $0.uid == host.uid } ?? host
   }

@@ -8,13 +8,13 @@ public import Base
 public struct RotationPlan: Hashable, Sendable {
   public var now: WallTime
   public var validity: CertificateValidity
-  public var hosts = Hosts()
+  public var hosts = ReportingHosts()
   /// Whether a requested step is taken even if hosts lose access.
   public var isForced = false
   public var bug: LifecycleBug?
 
   /// The names of the other hosts that report which CAs they use.
-  public struct Hosts: Hashable, Sendable {
+  public struct ReportingHosts: Hashable, Sendable {
     public private(set) var all: [String] = []
     /// The hosts that do not use the store's current CAs.
     public private(set) var pending: [String] = []
@@ -53,7 +53,7 @@ public struct RotationPlan: Hashable, Sendable {
       pending = hosts.all
     }
     func appendDueSteps() {
-      while case let (step, due) = next(from: state, pending: pending), due <= now { append(step) }
+      while case let (step, due) = nextStep(from: state, pending: pending), due <= now { append(step) }
     }
     appendDueSteps()
     guard isRequested else { return steps }
@@ -74,24 +74,24 @@ public struct RotationPlan: Hashable, Sendable {
   }
 
   /// Returns when the next step is due, unless the pending hosts change before that.
-  public func nextTime(from rotation: CARotationState) -> WallTime {
-    next(from: rotation, pending: hosts.pending).due
+  public func nextStepTime(from rotation: CARotationState) -> WallTime {
+    nextStep(from: rotation, pending: hosts.pending).due
   }
 
-  private func next(from rotation: CARotationState, pending: [String])
+  private func nextStep(from rotation: CARotationState, pending: [String])
     -> (step: CARotationState.Step, due: WallTime)
   {
-    if rotation.step(at: now, under: validity) == .withdraw { return (.withdraw, now) }
+    if rotation.dueStep(at: now, under: validity) == .withdraw { return (.withdraw, now) }
     if pending.isEmpty {
       // `replacementSteps` may leave a predecessor that was created while the clock was ahead.
       let index = rotation.predecessors.firstIndex { !$0.isValid(at: now) }
       if let index, rotation.signer.isValid(at: now) { return (.retire(index), now) }
-      return rotation.next(under: validity)
+      return rotation.nextStep(under: validity)
     }
     // An expired CA that stays in the list does no harm.
     var state = rotation
     state.predecessors = []
-    let (step, due) = state.next(under: validity)
+    let (step, due) = state.nextStep(under: validity)
     guard let successor = state.successor else { return (step, due) }
     // A host that never returns must not keep the others on a CA that expires.
     let deadline = CertificateLifetime(start: successor.start, end: state.signer.end).time(

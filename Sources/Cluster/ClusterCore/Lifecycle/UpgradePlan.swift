@@ -47,14 +47,14 @@ public struct UpgradePlan: Hashable, Sendable {
   public init() {}
 
   /// Returns the steps of `keelson upgrade plan`, which change nothing.
-  public func checks() throws(LifecycleError) -> [Step] {
+  public func checkSteps() throws(LifecycleError) -> [Step] {
     guard isSupervised else { throw .notRunning }
     return (outdatedMembers.isEmpty ? [] : [.checkMembers]) + [.checkVersions]
   }
 
   /// Returns the steps of `keelson upgrade apply`.
   public func steps() throws(LifecycleError) -> [Step] {
-    let checks = try checks()
+    let checks = try checkSteps()
     guard isSupervisorOutdated || components.contains(where: \.isOutdated) else { return checks }
     return checks + (skipsBackup ? [] : [.backUp]) + [.savePreviousVersion, .renewCertificates]
       + replacementSteps
@@ -68,21 +68,21 @@ public struct UpgradePlan: Hashable, Sendable {
         // An API server of this version needs its permissions before it can become ready.
         steps += [.updateRoles, .moveAPIServers(awayFrom: member.name)]
       }
-      steps += replacement(of: member)
+      steps += stepsForReplacement(of: member)
     }
     return steps + [.updateRoles, .writeTable]
-      + components.filter { !$0.isMember }.flatMap(replacement) + [.labelNode]
+      + components.filter { !$0.isMember }.flatMap(stepsForReplacement) + [.labelNode]
   }
 
   /// Returns the steps of `keelson upgrade rollback`, which replaces the members last.
   public func rollbackSteps() throws(LifecycleError) -> [Step] {
     guard isSupervised else { throw .notRunning }
-    return [.writeTable] + components.filter(\.isOutdated).reversed().flatMap(replacement)
+    return [.writeTable] + components.filter(\.isOutdated).reversed().flatMap(stepsForReplacement)
   }
 
   private var outdatedMembers: [Component] { components.filter { $0.isMember && $0.isOutdated } }
 
-  private func replacement(of component: Component) -> [Step] {
+  private func stepsForReplacement(of component: Component) -> [Step] {
     (component.isMember && !bug.is(.upgradeSkipsMemberCheck) ? [.checkMembers] : [])
       + [.replace(component.name)]
   }

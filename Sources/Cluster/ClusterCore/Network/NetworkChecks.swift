@@ -43,7 +43,7 @@ public struct NetworkChecks: Sendable {
   public var interval: Duration { failures.isEmpty ? .seconds(10) : .seconds(3) }
 
   /// Returns the nodes to test now. A node stays selected while its checks fail.
-  public mutating func peers(among others: [String]) -> [String] {
+  public mutating func peersToTest(among others: [String]) -> [String] {
     let sorted = others.sorted()
     let ring = sorted.filter { $0 > node } + sorted.filter { $0 < node }
     guard ring.count > 3 else { return ring }
@@ -70,36 +70,36 @@ public struct NetworkChecks: Sendable {
   }
 
   /// `peerFix` is the advice for a pod network that works only within each node.
-  public func problems(at now: Instant, peerFix: String) -> [Problem] {
+  public func problems(at now: Instant, peerFix: String) -> [OperationalProblem] {
     failures.filter { $1.count >= Self.failuresMin && now - $1.since >= Self.failureDurationMin }
       .map { problem($0, reason: $1.reason, peerFix: peerFix) }
       .sorted { $0.message < $1.message }
   }
 
-  private func problem(_ check: Check, reason: String, peerFix: String) -> Problem {
+  private func problem(_ check: Check, reason: String, peerFix: String) -> OperationalProblem {
     let fix =
       "check 'nft list ruleset', 'iptables-save', 'ip rule' and 'ip route' on that host; see "
       + "'keelson help host-networks'"
     return switch check {
     case .podToPod:
-      Problem(.podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
-    case .hostToPod: Problem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
+      OperationalProblem(.podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
+    case .hostToPod: OperationalProblem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
     case .dns:
-      Problem(.clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
+      OperationalProblem(.clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
     case .service:
-      Problem(
+      OperationalProblem(
         .service, "the pods of \(node) cannot reach the Service \"kubernetes\": \(reason)", fix: fix
       )
     case .podToPeer(let peer):
-      Problem(
+      OperationalProblem(
         .peerNetwork, subject: peer,
         "the pods of \(node) cannot reach the pods of \(peer): \(reason)", fix: peerFix)
     case .hostToPeer(let peer):
-      Problem(
+      OperationalProblem(
         .peerNetwork, subject: peer, "\(node) cannot reach the pods of \(peer): \(reason)",
         fix: peerFix)
     case .ingress(let peer, let port):
-      Problem(
+      OperationalProblem(
         .peerIngress, subject: peer,
         "the Ingress port \(port) of \(peer) is no longer reachable from \(node): \(reason)",
         fix: "open the port in the firewalls of \(peer)\nif you closed it on purpose, run "

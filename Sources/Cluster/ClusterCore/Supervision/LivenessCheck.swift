@@ -1,11 +1,11 @@
 /// The state of a supervised process, as the kernel reports it.
 public struct ProcessSample: Hashable, Sendable {
-  public var probe: Probe
-  public var activity: Activity
+  public var probe: LivenessProbeState
+  public var activity: ThreadActivity
   /// The CPU time of all threads since the process started.
   public var cpuTime: Duration
 
-  public enum Probe: Hashable, Sendable {
+  public enum LivenessProbeState: Hashable, Sendable {
     /// The process does not handle probes. It may be of an earlier release.
     case unsupported
     /// The process has handled every probe that it received.
@@ -13,7 +13,7 @@ public struct ProcessSample: Hashable, Sendable {
     case pending
   }
 
-  public enum Activity: Hashable, Sendable {
+  public enum ThreadActivity: Hashable, Sendable {
     /// Every thread sleeps.
     case sleeping
     /// A thread runs, or waits for a CPU, the disk or a debugger.
@@ -22,7 +22,7 @@ public struct ProcessSample: Hashable, Sendable {
     case stopped
   }
 
-  public init(probe: Probe, activity: Activity, cpuTime: Duration) {
+  public init(probe: LivenessProbeState, activity: ThreadActivity, cpuTime: Duration) {
     (self.probe, self.activity, self.cpuTime) = (probe, activity, cpuTime)
   }
 }

@@ -54,7 +54,7 @@ public struct ProcessSupervision: Core, Sendable {
 
   public init() {}
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     let isProbeDue = probeDue.map { $0 <= now } ?? false
@@ -76,21 +76,21 @@ public struct ProcessSupervision: Core, Sendable {
   }
 
   private mutating func handle(_ event: Event, now: Instant, _ effects: inout [Effect]) {
-    func running(_ pid: Int32) -> State { .running(pid: pid, since: now, LivenessCheck()) }
+    func runningState(_ pid: Int32) -> State { .running(pid: pid, since: now, LivenessCheck()) }
     switch event {
     case .tick: break
     case .added(let name, let pid):
       guard !processes.contains(where: { $0.name == name }) else { return }
       processes.append(
-        SupervisedProcess(name: name, state: pid.map(running) ?? .waiting(until: now)))
+        SupervisedProcess(name: name, state: pid.map(runningState) ?? .waiting(until: now)))
     case .removed(let name): processes.removeAll { $0.name == name }
     case .started(let name, let pid):
-      update(name) {
+      updateProcess(name) {
         guard case .starting = $0.state else { return }
-        if let pid { $0.state = running(pid) } else { Self.backOff(&$0, now: now) }
+        if let pid { $0.state = runningState(pid) } else { Self.backOff(&$0, now: now) }
       }
     case .exited(let name, let pid, let wasRequested):
-      update(name) {
+      updateProcess(name) {
         guard case .running(pid, let since, _) = $0.state else { return }
         guard wasRequested || now - since >= Self.backoffMax else {
           return Self.backOff(&$0, now: now)
@@ -98,9 +98,9 @@ public struct ProcessSupervision: Core, Sendable {
         ($0.state, $0.failures) = (.waiting(until: now), 0)
       }
     case .successorRequested(let name):
-      update(name) { if case .running = $0.state { $0.state = .waiting(until: now) } }
+      updateProcess(name) { if case .running = $0.state { $0.state = .waiting(until: now) } }
     case .inspected(let name, let pid, let sample):
-      update(name) {
+      updateProcess(name) {
         guard case .running(pid, let since, var check) = $0.state else { return }
         if let failure = check.record(sample) {
           effects.append(.kill(name, pid: pid, reason: failure))
@@ -112,7 +112,7 @@ public struct ProcessSupervision: Core, Sendable {
     }
   }
 
-  private mutating func update(_ name: String, _ body: (inout SupervisedProcess) -> Void) {
+  private mutating func updateProcess(_ name: String, _ body: (inout SupervisedProcess) -> Void) {
     if let index = processes.firstIndex(where: { $0.name == name }) { body(&processes[index]) }
   }
 

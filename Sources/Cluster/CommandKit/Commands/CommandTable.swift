@@ -30,12 +30,12 @@ public struct CommandTable: Sendable {
     }
     let (name, rest) = (arguments.first ?? "help", Array(arguments.dropFirst()))
     if let row = find(name) { return row.run(rest) }
-    guard isHelp || name == "help" else { return reject(name) }
+    guard isHelp || name == "help" else { return reportUnknownCommand(name) }
     guard let topic = rest.first else {
       printOutput(usage, terminator: "")
       return 0
     }
-    return find(topic)?.run(rest.dropFirst() + ["--help"]) ?? reject(topic)
+    return find(topic)?.run(rest.dropFirst() + ["--help"]) ?? reportUnknownCommand(topic)
   }
 
   /// The rows without the internal commands, whose names start with two underscores.
@@ -52,9 +52,9 @@ public struct CommandTable: Sendable {
     return [command] + table.resolve(words.dropFirst())
   }
 
-  private func reject(_ name: String) -> Int32 {
+  private func reportUnknownCommand(_ name: String) -> Int32 {
     let names = visibleRows.flatMap { [$0.name] + $0.aliases }
-    let guess = Spelling.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
+    let guess = SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
     let hint = substitutes[name].map { "; use \($0)" } ?? guess ?? ""
     printError("unknown command \"\(name)\" for \"\(program)\"\(hint)")
     printError("Run '\(program) help' to list the commands.")

@@ -3,7 +3,7 @@ import Linux
 
 /// Prompts for confirmation on the terminal, and throws unless the user agrees. The arguments form
 /// a sentence, such as "the restore" and "stops the pods".
-public func confirm(_ operation: String, which effect: String, flag: String = "--yes") throws {
+public func requireConfirmation(_ operation: String, which effect: String, flag: String = "--yes") throws {
   guard StandardStream.input.isTerminal else {
     throw CommandError(
       "confirmation required: \(operation) \(effect)", advice: "to continue, use \(flag)")
@@ -15,7 +15,7 @@ public func confirm(_ operation: String, which effect: String, flag: String = "-
 
 /// Prints a warning, and returns whether the user at the terminal wants to continue.
 func isConfirmedByUser(_ warning: String) -> Bool {
-  write(escaped("Warning: \(warning).\nContinue? [y/N] "), to: .error)
+  write(escapingControlCharacters("Warning: \(warning).\nContinue? [y/N] "), to: .error)
   // The standard input may be a pipe with manifests.
   let line =
     StandardStream.input.isTerminal

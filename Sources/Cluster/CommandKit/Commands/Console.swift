@@ -4,7 +4,7 @@ import NodeAgent
 
 /// Prints to standard output without buffering. `Machine.exit` would drop the buffer of `print`.
 public func printOutput(_ text: String, terminator: String = "\n") {
-  write(escaped(text + terminator), to: .output)
+  write(escapingControlCharacters(text + terminator), to: .output)
 }
 
 /// Prints a line of a container's log unchanged, with its colors, as kubectl does.
@@ -12,16 +12,16 @@ public func printLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output
 
 /// Escapes control characters other than newline and tab, so that text from objects cannot control
 /// the reader's terminal. JSON stays valid, because it can contain only those from U+007F on.
-public func escaped(_ text: String) -> Bytes {
+public func escapingControlCharacters(_ text: String) -> Bytes {
   let bytes = Bytes(text)
-  func isControl(_ value: UInt32) -> Bool {
+  func isControlCharacter(_ value: UInt32) -> Bool {
     value < 0x20 && value != 0x0A && value != 0x09 || (0x7F...0x9F).contains(value)
   }
-  guard bytes.firstOffset(where: { $0 == 0xC2 || $0 < 0x80 && isControl(UInt32($0)) }) != nil
+  guard bytes.firstOffset(where: { $0 == 0xC2 || $0 < 0x80 && isControlCharacter(UInt32($0)) }) != nil
   else { return bytes }
   var result = String.UnicodeScalarView()
   for scalar in text.unicodeScalars {
-    guard isControl(scalar.value) else {
+    guard isControlCharacter(scalar.value) else {
       result.append(scalar)
       continue
     }
@@ -51,7 +51,7 @@ public func exit(afterOutputError error: Errno, brokenPipeCode code: Int32) -> N
 
 public func printError(_ message: String) {
   // If the write fails, the exit code still reports the failure.
-  try? StandardStream.error.write(escaped(message + "\n"))
+  try? StandardStream.error.write(escapingControlCharacters(message + "\n"))
 }
 
 /// The environment as a dictionary, for flags' defaults.

@@ -13,7 +13,7 @@ public func runCommand(
     printOutput(flags.usage, terminator: "")
     return 0
   }
-  if let message = flags.ignoredRestriction(in: environment) {
+  if let message = flags.ignoredRestrictionMessage(in: environment) {
     printError(message)
     return 2
   }
@@ -38,7 +38,7 @@ public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws ->
     let loop = try EventLoop()
     Signal.pipe.ignore()
     return try loop.runBlocking { try await body(loop) }
-  } catch let failure as BadFlag {
+  } catch let failure as InvalidFlagError {
     printError(failure.message)
     return 2
   } catch let failure as HostFailure {

@@ -9,12 +9,12 @@ public struct StepPrinter {
 
   public var elapsed: Duration { Machine.now() - startTime }
 
-  public func done(_ step: String, _ detail: String) {
+  public func printStep(_ step: String, _ detail: String) {
     let padding = String(repeating: " ", count: max(1, 22 - step.count))
     printOutput("\(formatSeconds(elapsed, width: 7)) s  \(step)\(padding)\(detail)")
   }
 
-  public func heading(_ text: String) {
+  public func printHeading(_ text: String) {
     printOutput("\n\(text)")
   }
 }

@@ -45,7 +45,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var previous: String { path + "/previous" }
   public var sharedCAsFile: String { pki + "/authorities.json" }
   public var hostHistoryFile: String { pki + "/host-history.json" }
-  public var clusterKey: String { key("cluster") }
+  public var clusterKey: String { privateKeyFile("cluster") }
   public var rolesFile: String { path + "/certificate-roles.json" }
   public var clientFile: String { path + "/client.json" }
   public var kubeconfig: String { path + "/kubeconfig" }
@@ -69,35 +69,35 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var joinSecret: String { run + "/join.secret" }
   public var replacementLock: String { run + "/replacement.lock" }
 
-  public func data(of member: String) -> String { "\(path)/store/\(member)" }
-  public func node(_ name: String) -> String { "\(path)/nodes/\(name)" }
+  public func dataPath(of member: String) -> String { "\(path)/store/\(member)" }
+  public func nodePath(_ name: String) -> String { "\(path)/nodes/\(name)" }
   /// The file that identifies the node agent's process while it has a session with the store.
-  public func session(of node: String) -> String {
-    self.node(node) + "/" + AgentConfiguration.sessionName
+  public func sessionFile(of node: String) -> String {
+    self.nodePath(node) + "/" + AgentConfiguration.sessionName
   }
-  public func log(of process: String) -> String { "\(logs)/\(process).log" }
+  public func logFile(of process: String) -> String { "\(logs)/\(process).log" }
   /// The PID file of a process, which holds its PID, start time and boot ID.
   public func pidFile(of process: String) -> String { "\(run)/\(process).pid" }
   /// The PID file of the old process that is handing its sockets over to this one.
-  public func predecessor(of process: String) -> String { "\(run)/\(process).old-pid" }
+  public func predecessorPIDFile(of process: String) -> String { "\(run)/\(process).old-pid" }
   /// The file that marks the process's next exit as requested, so that the supervisor restarts it
   /// without backoff.
   public func restartMarker(of process: String) -> String { "\(run)/\(process).dismissed" }
 
   /// The file at which a node's own network namespace is pinned.
-  public func namespace(of node: String) -> String { "\(run)/\(node).net" }
+  public func networkNamespaceFile(of node: String) -> String { "\(run)/\(node).net" }
   /// The file at which the host's network namespace is pinned, for the processes of additional
   /// nodes.
-  public var hostNamespace: String { namespace(of: "host") }
+  public var hostNamespace: String { networkNamespaceFile(of: "host") }
 
   /// The file that records the leader election lease of a component.
-  public func lease(of component: String) -> String { "\(run)/\(component).lease" }
+  public func leaseFile(of component: String) -> String { "\(run)/\(component).lease" }
 
   /// The path of a certificate by name, such as `clients/root`.
-  public func certificate(_ name: String) -> String { "\(pki)/\(name).crt" }
-  public func key(_ name: String) -> String { "\(pki)/\(name).key" }
+  public func certificateFile(_ name: String) -> String { "\(pki)/\(name).crt" }
+  public func privateKeyFile(_ name: String) -> String { "\(pki)/\(name).key" }
 
-  public func publicKey(_ name: String) -> String { "\(pki)/\(name).pub" }
+  public func publicKeyFile(_ name: String) -> String { "\(pki)/\(name).pub" }
 
   /// Returns the entries of the directory that do not belong to a cluster, including `lost+found`.
   public func foreignPaths() throws(Errno) -> [String] {

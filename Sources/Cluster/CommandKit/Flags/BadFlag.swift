@@ -2,7 +2,7 @@ public import Base
 public import NodeAgentCore
 
 /// An invalid flag value. The program prints the message and exits with code 2.
-public struct BadFlag: Error, CustomStringConvertible {
+public struct InvalidFlagError: Error, CustomStringConvertible {
   public let message: String
 
   public init(_ message: String) {
@@ -14,14 +14,14 @@ public struct BadFlag: Error, CustomStringConvertible {
 
 extension FlagValues {
   /// Returns the items of a repeated flag. Each occurrence may be a comma-separated list.
-  public func list(_ name: String) -> [String] {
-    repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
+  public func listValue(_ name: String) -> [String] {
+    repeatedValues(name).flatMap { $0.split(byte: ",").map(String.init) }
   }
 
-  public func runtime() throws(BadFlag) -> RuntimeClass? {
+  public func runtime() throws(InvalidFlagError) -> RuntimeClass? {
     guard isGiven("runtime") else { return nil }
     guard let runtime = RuntimeClass(rawValue: text("runtime")) else {
-      throw BadFlag("--runtime: must be \"containers\" or \"process\"")
+      throw InvalidFlagError("--runtime: must be \"containers\" or \"process\"")
     }
     return runtime
   }

@@ -27,7 +27,7 @@ public final class ClusterMismatch: Sendable {
     let selectedName = (selected.map { "\($0.server.authority) of " } ?? "that of ") + "$KUBECONFIG"
     target =
       usesStore ? "\(localName), not \(selectedName)" : "\(selectedName), not \(localName)"
-    let readsInput = usesStore && values.isGiven("filename") && values.repeated("filename") == ["-"]
+    let readsInput = usesStore && values.isGiven("filename") && values.repeatedValues("filename") == ["-"]
     isInteractive =
       !(values.isGiven("yes") && values.boolean("yes"))
       && (StandardStream.input.isTerminal || readsInput && StandardStream.error.isTerminal)
@@ -35,8 +35,8 @@ public final class ClusterMismatch: Sendable {
 
   /// Asks at a terminal whether to continue, and exits unless the user agrees. Without a terminal,
   /// it only prints a note. Later calls do nothing.
-  public func confirm() {
-    guard !isConfirmed.with({ exchange(&$0, with: true) }) else { return }
+  public func confirmOrExit() {
+    guard !isConfirmed.withLock({ exchange(&$0, with: true) }) else { return }
     guard isInteractive else { return printError("Note: this command changes \(target).") }
     guard isConfirmedByUser("this command changes \(target)") else {
       printError("Canceled; nothing was changed. Use --kubeconfig or --dir to select a cluster.")

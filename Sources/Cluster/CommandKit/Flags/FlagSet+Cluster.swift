@@ -3,7 +3,7 @@ import EventLoop
 
 extension FlagSet {
   /// Declares the flags of a command that works on a cluster directory.
-  public static func ofCluster(_ command: String, operands: String = "") -> FlagSet {
+  public static func forClusterCommand(_ command: String, operands: String = "") -> FlagSet {
     var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
     flags.declare(
       "dir", .text, help: "cluster directory (default \(ClusterDirectory.defaultPath))")

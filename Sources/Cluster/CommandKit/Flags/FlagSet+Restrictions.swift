@@ -16,7 +16,7 @@ extension FlagSet {
   ]
 
   /// Returns an error message if a variable requests a restriction that this command would ignore.
-  func ignoredRestriction(in environment: [String: String]) -> String? {
+  func ignoredRestrictionMessage(in environment: [String: String]) -> String? {
     let startsCluster = ["keelson up", "keelson init", "keelson join"].contains(command)
     guard startsCluster || ["keelson apiserver", "keelson agent"].contains(command) else {
       return nil

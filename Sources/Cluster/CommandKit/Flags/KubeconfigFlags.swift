@@ -6,7 +6,7 @@ import Linux
 
 extension FlagSet {
   /// Declares the flags of a command that connects to the API server as kubectl does.
-  public mutating func declareAPIAccess(
+  public mutating func declareAPIAccessFlags(
     default order: String = "$KUBECONFIG, then this host's cluster, then ~/.kube/config"
   ) {
     declare(
@@ -25,7 +25,7 @@ extension FlagValues {
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     var client = try APIClient(kubeconfigContext(), bodyBytesMax: bodyBytesMax, loop: loop)
     if let mismatch = ClusterMismatch(self, usesStore: false) {
-      client.beforeWrite = { mismatch.confirm() }
+      client.beforeWrite = { mismatch.confirmOrExit() }
     }
     return client
   }
@@ -39,7 +39,7 @@ extension FlagValues {
   public func kubeconfigPaths(fallsBackToUserFile: Bool = true) throws -> [String] {
     // An unset shell variable must not select another cluster.
     for flag in ["kubeconfig", "context", "dir"] where isGiven(flag) && text(flag).isEmpty {
-      throw BadFlag("--\(flag) must not be empty")
+      throw InvalidFlagError("--\(flag) must not be empty")
     }
     if let path = givenText("kubeconfig") { return [path] }
     let directory = try ClusterDirectory(clusterPath(self))

@@ -8,11 +8,11 @@ import Schemas
 import StoreClient
 
 /// Parses a label selector. Returns nil for an empty string.
-public func selector(_ text: String) throws -> LabelSelector? {
+public func parseLabelSelector(_ text: String) throws -> LabelSelector? {
   guard !text.isEmpty else { return nil }
   do throws(LabelSelectorError) {
     return try LabelSelector(parsing: text)
   } catch {
-    throw ObjectFailure("error: --selector: \(error)")
+    throw ObjectCommandError("error: --selector: \(error)")
   }
 }

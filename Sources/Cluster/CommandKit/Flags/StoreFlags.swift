@@ -29,20 +29,20 @@ extension FlagSet {
 extension FlagValues {
   /// Returns the endpoints and credentials of the flags. If there are none, it returns those of the
   /// store on this host, with the certificate for `role` if there is one.
-  public func storeConnection(role: String? = nil) throws(BadFlag) -> (
+  public func storeConnection(role: String? = nil) throws(InvalidFlagError) -> (
     endpoints: [String], credentials: StoreCredentials, notice: String?
   ) {
-    let flagEndpoints = repeated("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
+    let flagEndpoints = repeatedValues("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
     let credentials = StoreCredentials(
       trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
     guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {
-      return (flagEndpoints.isEmpty ? LocalStore.memberEndpoints : flagEndpoints, credentials, nil)
+      return (flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials, nil)
     }
     do {
-      let store = try LocalStore(on: .process)
+      let store = try LocalStoreFinder(on: .process)
       return (store.endpoints, store.file?.credentials(role: role) ?? credentials, store.notice)
     } catch {
-      throw BadFlag(error.message)
+      throw InvalidFlagError(error.message)
     }
   }
 
@@ -50,15 +50,15 @@ extension FlagValues {
     let (endpoints, credentials, notice) = try storeConnection(role: role)
     if let notice { printError(notice) }
     // Shorter times would keep the loop busy.
-    func time(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
+    func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
-      keepaliveTime: time("keepalive-time"), keepaliveTimeout: time("keepalive-timeout"))
+      keepaliveTime: clampedDuration("keepalive-time"), keepaliveTimeout: clampedDuration("keepalive-timeout"))
     return try StoreClient(
       endpoints: endpoints, credentials: credentials, options: options, loop: loop)
   }
 
   /// Returns the file of `--table` if that is set, and otherwise the store.
-  public func networkOrigin(loop: EventLoop) throws -> NetworkFeed.Origin {
+  public func networkFeedOrigin(loop: EventLoop) throws -> NetworkFeed.Origin {
     if isGiven("table") { return .file(text("table")) }
     return .store(try storeClient(loop: loop))
   }

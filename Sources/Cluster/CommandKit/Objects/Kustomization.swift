@@ -11,11 +11,11 @@ struct Kustomization {
   func build() throws -> Bytes {
     let path = environmentVariables()["PATH"] ?? "/usr/local/bin:/usr/bin:/bin"
     for (name, verb) in Self.builders {
-      guard let program = Process.find(name, path: path) else { continue }
+      guard let program = Process.findExecutable(name, path: path) else { continue }
       if let text = try? Process.output(of: program, [verb, directory]) { return text }
-      throw ObjectFailure("error: \(program) \(verb) \(directory) failed")
+      throw ObjectCommandError("error: \(program) \(verb) \(directory) failed")
     }
-    throw ObjectFailure(
+    throw ObjectCommandError(
       "error: -k needs kubectl or kustomize on this host to build \(directory), but neither is in "
         + "PATH\nInstall one (https://kubernetes.io/docs/tasks/tools/), or build the manifests "
         + "elsewhere and pipe them: kubectl kustomize \(directory) | keelson apply -f -")

@@ -9,12 +9,12 @@ import StoreClient
 
 /// Applies manifests. All are validated before the first is written.
 public struct ManifestApplier {
-  let access: ObjectAccess
-  public var mode = ManifestApply.Mode.clientSide
+  let access: DirectObjectClient
+  public var mode = ManifestApplyPlanner.Mode.clientSide
   /// The field manager's name, or nil to use kubectl's.
   public var fieldManager: String?
 
-  public init(access: ObjectAccess) { self.access = access }
+  public init(access: DirectObjectClient) { self.access = access }
 
   /// The maximum number of attempts when a write conflicts, as in kubectl.
   private static let attemptsMax = 5
@@ -23,20 +23,20 @@ public struct ManifestApplier {
 
   /// Applies the manifests, and calls `onApplied` for each object in order.
   public func run(
-    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApply.Outcome) -> Void
+    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
   ) async throws {
-    let manifests = ManifestApply.ordered(manifests)
-    let apply = ManifestApply(
+    let manifests = ManifestApplyPlanner.sortedInApplyOrder(manifests)
+    let apply = ManifestApplyPlanner(
       registry: try await access.clusterRegistry(), mode: mode, fieldManager: fieldManager)
-    var view = try await view(of: manifests, apply)
-    let missing = ManifestApply.missingNamespaces(for: manifests, in: view)
-    var context = ObjectAccess.context(for: view)
+    var view = try await readView(of: manifests, apply)
+    let missing = ManifestApplyPlanner.missingNamespaces(for: manifests, in: view)
+    var context = DirectObjectClient.makePlanContext(for: view)
     for (index, name) in missing.enumerated() {
       let transaction = try access.registry.transaction(
-        for: ManifestApply.namespaceStep(name), in: ClusterView(), context: &context)
+        for: ManifestApplyPlanner.createNamespaceStep(name), in: ClusterView(), context: &context)
       try view.apply(transaction, at: Int64.max / 4 + Int64(index))
     }
-    try ManifestFiles.throwIfAny(apply.problems(of: manifests, in: view, context: context))
+    try ManifestFiles.throwIfAny(apply.predictProblems(of: manifests, in: view, context: context))
     for name in missing { try await create(namespace: name) }
     var warnings = WarningPrinter()
     var pendingDefinitions: [String] = []
@@ -44,43 +44,43 @@ public struct ManifestApplier {
       if manifest.kind == .customResourceDefinition {
         pendingDefinitions.append(manifest.name)
       } else {
-        try await access.establish(pendingDefinitions)
+        try await access.markEstablished(pendingDefinitions)
         pendingDefinitions = []
       }
-      onApplied(manifest, try await write(manifest, apply, &warnings))
+      onApplied(manifest, try await applyManifest(manifest, apply, &warnings))
     }
-    try await access.establish(pendingDefinitions)
+    try await access.markEstablished(pendingDefinitions)
   }
 
   /// Reads the objects of the manifests, and the objects that admission needs for them.
-  private func view(
-    of manifests: [Manifest], _ apply: ManifestApply
+  private func readView(
+    of manifests: [Manifest], _ apply: ManifestApplyPlanner
   ) async throws -> ClusterView {
-    try await access.viewWithParams(
-      of: ManifestApply.keys(of: manifests), below: apply.admissionPrefixes(of: manifests))
+    try await access.readViewWithParams(
+      of: ManifestApplyPlanner.keysToRead(of: manifests), below: apply.admissionKeyPrefixes(of: manifests))
   }
 
   /// Creates a system namespace if it does not exist.
   public func create(namespace name: String) async throws {
     let key = ObjectKey(.namespace, name: name)
     for _ in 0..<Self.attemptsMax {
-      let view = try await access.view(of: [key])
+      let view = try await access.readView(of: [key])
       guard view[key] == nil else { return }
-      var context = ObjectAccess.context()
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try access.registry.transaction(
-        for: ManifestApply.namespaceStep(name), in: view, context: &context)
+        for: ManifestApplyPlanner.createNamespaceStep(name), in: view, context: &context)
       if try await access.commit(transaction) { return }
     }
   }
 
-  private func write(
-    _ manifest: Manifest, _ apply: ManifestApply, _ warnings: inout WarningPrinter
-  ) async throws -> ManifestApply.Outcome {
+  private func applyManifest(
+    _ manifest: Manifest, _ apply: ManifestApplyPlanner, _ warnings: inout WarningPrinter
+  ) async throws -> ManifestApplyPlanner.Outcome {
     var attempts = 0
     var waits = 0
     while true {
-      let view = try await view(of: [manifest], apply)
-      if apply.missingAccount(of: manifest, in: view) != nil, waits < Self.accountWaitsMax {
+      let view = try await readView(of: [manifest], apply)
+      if apply.missingServiceAccount(of: manifest, in: view) != nil, waits < Self.accountWaitsMax {
         waits += 1
         try await Task.sleep(for: ObjectRegistry.accountWait / Self.accountWaitsMax)
         continue
@@ -91,7 +91,7 @@ public struct ManifestApplier {
           let patched = mode == .clientSide ? view[manifest.key]?.json : nil
           warnings.print(patched.map(manifest.warnings(beforePatching:)) ?? [])
           warnings.print(
-            WriteWarnings.deprecation(manifest.served) + WriteWarnings.content(of: change.intent)
+            WriteWarnings.deprecationWarnings(manifest.served) + WriteWarnings.contentWarnings(of: change.intent)
               + transaction.warnings + SidecarHint.warnings(about: manifest))
           guard patched != nil else { return change.outcome }
           return transaction.writes.isEmpty ? .unchanged : .configured
@@ -101,15 +101,15 @@ public struct ManifestApplier {
         // necessary.
       }
       attempts += 1
-      guard attempts < Self.attemptsMax else { throw ObjectFailure.conflict(manifest.key) }
+      guard attempts < Self.attemptsMax else { throw ObjectCommandError.conflict(manifest.key) }
     }
   }
 
   /// Commits the change and returns its Txn, or nil after a conflict.
-  private func commit(_ change: ManifestApply.Change) async throws -> ObjectTransaction? {
+  private func commit(_ change: ManifestApplyPlanner.ManifestWrite) async throws -> ObjectTransaction? {
     var transaction = change.transaction
     if let step = change.delegated {
-      guard let admitted = try await access.admitted(step) else { return nil }
+      guard let admitted = try await access.admittedTransaction(step) else { return nil }
       transaction = admitted
     }
     if transaction.writes.isEmpty { return transaction }
@@ -117,11 +117,11 @@ public struct ManifestApplier {
   }
 
   private func change(
-    for manifest: Manifest, _ apply: ManifestApply, _ view: ClusterView
-  ) throws -> ManifestApply.Change {
-    var context = ObjectAccess.context(for: view)
+    for manifest: Manifest, _ apply: ManifestApplyPlanner, _ view: ClusterView
+  ) throws -> ManifestApplyPlanner.ManifestWrite {
+    var context = DirectObjectClient.makePlanContext(for: view)
     do throws(ManifestFailure) {
-      return try apply.change(for: manifest, in: view, context: &context)
+      return try apply.computeWrite(for: manifest, in: view, context: &context)
     } catch {
       // A concurrent write since the validation has made the change invalid.
       try ManifestFiles.throwIfAny(error.problems(of: manifest))

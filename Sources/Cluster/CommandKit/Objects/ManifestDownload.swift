@@ -10,12 +10,12 @@ struct ManifestDownload {
 
   private static let timeout = Duration.seconds(60)
 
-  func text(of address: String) async throws -> Bytes {
+  func download(of address: String) async throws -> Bytes {
     let url: URL
     do throws(URLError) {
       url = try URL(address)
     } catch {
-      throw ObjectFailure("error: \"\(address)\" is not a valid URL: \(error)")
+      throw ObjectCommandError("error: \"\(address)\" is not a valid URL: \(error)")
     }
     let tls = try TLSContext(.client(trustedFile: nil, protocols: ["http/1.1"]))
     let client = ExternalHTTPClient(
@@ -25,10 +25,10 @@ struct ManifestDownload {
     do {
       response = try await client.get(url, fields: ["accept": "*/*"], timeout: Self.timeout)
     } catch {
-      throw ObjectFailure("\(failure): \(error)")
+      throw ObjectCommandError("\(failure): \(error)")
     }
     guard response.status == .ok else {
-      throw ObjectFailure("\(failure), server reported \(response.status.rawValue)")
+      throw ObjectCommandError("\(failure), server reported \(response.status.rawValue)")
     }
     return response.body
   }

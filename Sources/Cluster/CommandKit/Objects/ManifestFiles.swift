@@ -22,39 +22,39 @@ public struct ManifestFiles {
   /// The maximum number of unknown kinds to list. A bundle for another system can have dozens.
   private static let unknownKindsMax = 10
 
-  public static func isGiven(_ values: FlagValues) -> Bool {
-    !values.repeated("filename").isEmpty || !values.text("kustomize").isEmpty
+  public static func hasManifestFlags(_ values: FlagValues) -> Bool {
+    !values.repeatedValues("filename").isEmpty || !values.text("kustomize").isEmpty
   }
 
   /// Reads all manifests. Throws if any is invalid, so that nothing is written.
-  public func read(definitions: () async throws -> ClusterView) async throws -> (
+  public func readManifests(definitions: () async throws -> ClusterView) async throws -> (
     manifests: [Manifest], input: ManifestInput
   ) {
     let input = ManifestInput(
-      files: try await texts(), namespace: namespace, isNamespaceGiven: values.isGiven("namespace"))
-    let reader = try await input.read(definitions: definitions)
+      files: try await readInputFiles(), namespace: namespace, isNamespaceGiven: values.isGiven("namespace"))
+    let reader = try await input.parseManifests(definitions: definitions)
     for warning in reader.warnings { printError("Warning: \(warning)") }
-    try check(reader)
+    try requireNoProblems(reader)
     guard !reader.manifests.isEmpty else {
-      throw ObjectFailure("error: the input contains no supported Kubernetes objects")
+      throw ObjectCommandError("error: the input contains no supported Kubernetes objects")
     }
     return (reader.manifests, input)
   }
 
-  private func texts() async throws -> [ManifestInput.File] {
+  private func readInputFiles() async throws -> [ManifestInput.File] {
     var texts: [ManifestInput.File] = []
     let directory = values.text("kustomize")
     if !directory.isEmpty {
-      guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
-        throw ObjectFailure("error: the -k flag can't be used with -f or -R")
+      guard values.repeatedValues("filename").isEmpty, !values.boolean("recursive") else {
+        throw ObjectCommandError("error: the -k flag can't be used with -f or -R")
       }
       texts.append((directory, try Kustomization(directory: directory).build()))
     }
-    for path in try values.repeated("filename").flatMap(Self.paths) {
+    for path in try values.repeatedValues("filename").flatMap(Self.splitPaths) {
       if path == "-" {
-        texts.append(("-", try Self.standardInput()))
+        texts.append(("-", try Self.readStandardInput()))
       } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
-        texts.append((path, try await ManifestDownload(loop: loop).text(of: path)))
+        texts.append((path, try await ManifestDownload(loop: loop).download(of: path)))
       } else {
         try readFiles(path, into: &texts)
       }
@@ -65,9 +65,9 @@ public struct ManifestFiles {
   private func readFiles(_ path: String, into texts: inout [ManifestInput.File]) throws {
     let skips = values.boolean("skip-unknown-kinds")
     for file in try Self.files(path, isRecursive: values.boolean("recursive")) {
-      if file != path, Self.kustomizations.contains(Self.name(of: file)) {
+      if file != path, Self.kustomizations.contains(Self.fileName(of: file)) {
         guard skips else {
-          throw ObjectFailure(
+          throw ObjectCommandError(
             "error: \(file) is a kustomization file: use -k instead of -f for its directory, "
               + "or add --skip-unknown-kinds to skip this file")
         }
@@ -77,14 +77,14 @@ public struct ManifestFiles {
       do throws(Errno) {
         texts.append((file, try Files.read(file)))
       } catch {
-        throw ObjectFailure("error: \(file): \(error)")
+        throw ObjectCommandError("error: \(file): \(error)")
       }
     }
   }
 
   /// Throws if the manifests have problems. With `--skip-unknown-kinds`, unknown kinds only cause
   /// warnings.
-  private func check(_ reader: ManifestReader) throws {
+  private func requireNoProblems(_ reader: ManifestReader) throws {
     let unknown = reader.unknownKinds
     var lines = unknown.prefix(Self.unknownKindsMax).map(\.description)
     if unknown.count > lines.count {
@@ -97,20 +97,20 @@ public struct ManifestFiles {
     }
     guard !unknown.isEmpty else { return try Self.throwIfAny(reader.problems) }
     lines = reader.problems.map(\.description) + lines
-    throw ObjectFailure(
+    throw ObjectCommandError(
       lines.map { "error: \($0)" }.joined(separator: "\n")
         + "\nNothing was changed. Use --skip-unknown-kinds to process the other objects.")
   }
 
   public static func throwIfAny(_ problems: [ManifestProblem]) throws {
     guard !problems.isEmpty else { return }
-    throw ObjectFailure(problems.map { "error: \($0)" }.joined(separator: "\n"))
+    throw ObjectCommandError(problems.map { "error: \($0)" }.joined(separator: "\n"))
   }
 
   // MARK: - Paths
 
   /// Splits `a,b` into two paths, unless a file has exactly that name.
-  private static func paths(_ text: String) throws -> [String] {
+  private static func splitPaths(_ text: String) throws -> [String] {
     guard text.contains(byte: ","), !Files.exists(text) else { return [text] }
     return text.split(byte: ",").map(String.init)
   }
@@ -122,16 +122,16 @@ public struct ManifestFiles {
       guard try Files.status(path).kind == .directory else { return [path] }
       found = try files(within: path, isRecursive: isRecursive)
     } catch {
-      throw ObjectFailure("error: the path \"\(path)\" cannot be accessed: \(error)")
+      throw ObjectCommandError("error: the path \"\(path)\" cannot be accessed: \(error)")
     }
     guard !found.isEmpty else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: \(path): no files with the extensions \(extensions.joined(separator: ", "))")
     }
     return found
   }
 
-  private static func name(of path: String) -> String {
+  private static func fileName(of path: String) -> String {
     path.split(byte: "/").last.map(String.init) ?? path
   }
 
@@ -150,7 +150,7 @@ public struct ManifestFiles {
     return found
   }
 
-  public static func standardInput() throws -> Bytes {
+  public static func readStandardInput() throws -> Bytes {
     var all = ByteBuffer()
     while true {
       let part = try StandardStream.input.read(64 << 10)

@@ -19,21 +19,21 @@ public struct ManifestInput: Sendable {
   }
 
   /// Parses the files. `definitions` is called only if they have a kind that is not built in.
-  public func read(definitions: () async throws -> ClusterView) async throws -> ManifestReader {
-    let reader = read(APITypes())
+  public func parseManifests(definitions: () async throws -> ClusterView) async throws -> ManifestReader {
+    let reader = parseManifests(APITypes())
     guard !reader.unknownKinds.isEmpty else { return reader }
-    let apply = ManifestApply(
+    let apply = ManifestApplyPlanner(
       registry: ObjectRegistry(writer: "keelson"), mode: .serverSide(force: true))
-    return read(
-      apply.types(
-        after: reader.manifests, in: try await definitions(), context: ObjectAccess.context()))
+    return parseManifests(
+      apply.apiTypes(
+        after: reader.manifests, in: try await definitions(), context: DirectObjectClient.makePlanContext()))
   }
 
-  private func read(_ types: APITypes) -> ManifestReader {
+  private func parseManifests(_ types: APITypes) -> ManifestReader {
     var reader = ManifestReader(
       namespace: namespace, isNamespaceGiven: isNamespaceGiven, types: types)
     reader.yamlOptions = yamlOptions
-    for file in files { reader.read(file.text, file: file.name) }
+    for file in files { reader.readManifests(file.text, file: file.name) }
     return reader
   }
 }

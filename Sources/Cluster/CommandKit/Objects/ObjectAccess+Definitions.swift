@@ -5,18 +5,18 @@ import Registry
 
 /// Access to CustomResourceDefinitions. They can be megabytes long, so a command reads them only
 /// for a kind that is not built in.
-extension ObjectAccess {
-  public func definitions() async throws -> ClusterView {
+extension DirectObjectClient {
+  public func readCRDs() async throws -> ClusterView {
     ClusterView(try await list(.customResourceDefinition, in: nil).objects)
   }
 
   /// Marks newly written definitions as established, unless a controller manager has already done
   /// so.
-  func establish(_ names: [String]) async throws {
+  func markEstablished(_ names: [String]) async throws {
     guard !names.isEmpty else { return }
-    var view = try await definitions()
+    var view = try await readCRDs()
     for name in names {
-      guard let transaction = ManifestApply.establishTransaction(of: name, in: view, Self.context())
+      guard let transaction = ManifestApplyPlanner.establishTransaction(of: name, in: view, Self.makePlanContext())
       else {
         continue
       }

@@ -9,15 +9,15 @@ import Registry
 import Schemas
 import StoreClient
 
-extension ObjectAccess {
+extension DirectObjectClient {
   /// Reads all state that affects an object, and explains what blocks it.
   public func explanation(
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
   ) async throws -> Explanation {
-    var view = object.meta.isBeingDeleted ? try await definitions() : ClusterView()
-    for (kind, namespace) in Explainer.requiredObjects(for: object, types: view.types) {
+    var view = object.meta.isBeingDeleted ? try await readCRDs() : ClusterView()
+    for (kind, namespace) in Explainer.requiredCollections(for: object, types: view.types) {
       for found in try await list(kind, in: namespace).objects {
-        _ = view.put(found.named(as: kind))
+        _ = view.put(found.withKindName(as: kind))
       }
     }
     return try await explanation(of: object, among: view, scheduling: scheduling)
@@ -30,14 +30,14 @@ extension ObjectAccess {
     scheduling: SchedulerConfiguration
   ) async throws -> Explanation {
     var view = objects
-    let entries = try await self.view(of: [], below: Explainer.nodePrefixes(for: object, in: view))
+    let entries = try await self.readView(of: [], below: Explainer.nodeKeyPrefixes(for: object, in: view))
     for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
     let livenessKeys = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
     }
     for marker in try await existingKeys(of: livenessKeys) + [object] { _ = view.put(marker) }
     if object.objectKey?.kind == .networkPolicy {
-      let records = try await self.view(of: [], below: [PolicyKey.prefix])
+      let records = try await self.readView(of: [], below: [PolicyKey.prefix])
       for record in records.objects(in: .network) { _ = view.put(record) }
     }
     return Explainer(
@@ -48,9 +48,9 @@ extension ObjectAccess {
 
   /// The reconcilers whose leader election has a candidate.
   private func electedReconcilers() async throws -> Set<String> {
-    let prefix = Collection.candidates.prefix
+    let prefix = KeyCollection.candidates.prefix
     let found = try await client.range(
-      RangeRequest(key: prefix, rangeEnd: Self.end(ofPrefix: prefix)))
+      RangeRequest(key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix)))
     return Set(
       found.kvs.compactMap {
         if case .candidate(let name, _)? = StoreKey($0.key) { name } else { nil }

@@ -10,7 +10,7 @@ public import StoreClient
 
 /// Direct access to API objects in the store, for administrator commands. It validates writes with
 /// the same registry as the API server, which it calls only for writes that need a webhook.
-public struct ObjectAccess: Sendable {
+public struct DirectObjectClient: Sendable {
   public let client: StoreClient
   public let registry = ObjectRegistry(writer: "keelson")
   /// Sends writes that need an admission webhook to an API server.
@@ -27,23 +27,23 @@ public struct ObjectAccess: Sendable {
   private static let pageSize: Int64 = 500
 
   /// Returns a context that provides names, UIDs and timestamps for a write.
-  public static func context() -> PlanContext {
-    PlanContext(now: Machine.wallTime(), random: PRNG(seed: Machine.randomWord()))
+  public static func makePlanContext() -> PlanContext {
+    PlanContext(now: Machine.wallTime(), random: PRNG(seed: Machine.randomUInt64()))
   }
 
   /// Reads the given objects, and all objects under the prefixes. Missing objects are omitted. Each
   /// prefix must end with a slash.
-  public func view(of keys: [ObjectKey], below prefixes: [Bytes] = []) async throws -> ClusterView {
+  public func readView(of keys: [ObjectKey], below prefixes: [Bytes] = []) async throws -> ClusterView {
     var view = ClusterView()
     let ranges =
-      prefixes.map { RangeRequest(key: $0, rangeEnd: Self.end(ofPrefix: $0)) }
+      prefixes.map { RangeRequest(key: $0, rangeEnd: Self.rangeEnd(ofPrefix: $0)) }
       + keys.map { RangeRequest(key: StoreKey.object($0).bytes) }
     for start in stride(from: 0, to: ranges.count, by: Self.keysMax) {
       let part = ranges[start..<min(start + Self.keysMax, ranges.count)]
       let reads = part.map { RequestOp(request: .range($0)) }
       for response in try await client.txn(TxnRequest(success: reads)).responses {
         guard case .range(let range)? = response.response else { continue }
-        for kv in range.kvs { _ = view.put(try Self.object(kv)) }
+        for kv in range.kvs { _ = view.put(try Self.decodeObject(kv)) }
       }
     }
     return view
@@ -51,21 +51,21 @@ public struct ObjectAccess: Sendable {
 
   /// Like `view(of:below:)`, but also reads the params of the admission policies in the view; see
   /// `context(for:)`.
-  public func viewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
+  public func readViewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
     -> ClusterView
   {
     var kinds: Set<Kind> = []
     while true {
-      let params = kinds.sorted().map { Collection.objects($0).prefix }
-      let view = try await view(of: keys, below: prefixes + params)
+      let params = kinds.sorted().map { KeyCollection.objects($0).prefix }
+      let view = try await readView(of: keys, below: prefixes + params)
       if view.paramKinds.isSubset(of: kinds) { return view }
       kinds.formUnion(view.paramKinds)
     }
   }
 
   /// Returns the context for a write against a view that `viewWithParams` has read.
-  public static func context(for view: ClusterView) -> PlanContext {
-    var context = context()
+  public static func makePlanContext(for view: ClusterView) -> PlanContext {
+    var context = makePlanContext()
     context.admission.cachedKinds = view.paramKinds
     return context
   }
@@ -92,9 +92,9 @@ public struct ObjectAccess: Sendable {
   /// Returns the registry as configured for this cluster. If the cluster has ServiceAccounts, a
   /// pod's account must exist.
   public func clusterRegistry() async throws -> ObjectRegistry {
-    let accounts = Collection.objects(.serviceAccount).prefix
+    let accounts = KeyCollection.objects(.serviceAccount).prefix
     let first = RangeRequest(
-      key: accounts, rangeEnd: Self.end(ofPrefix: accounts), limit: 1, keysOnly: true)
+      key: accounts, rangeEnd: Self.rangeEnd(ofPrefix: accounts), limit: 1, keysOnly: true)
     var registry = registry
     registry.hasAdmissionRules = true
     registry.hasServiceAccounts = try await !client.range(first).kvs.isEmpty
@@ -102,12 +102,12 @@ public struct ObjectAccess: Sendable {
   }
 
   /// Returns the range end for a prefix that ends with a slash. `0` is the next byte after `/`.
-  static func end(ofPrefix prefix: Bytes) -> Bytes {
+  static func rangeEnd(ofPrefix prefix: Bytes) -> Bytes {
     Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
   }
 
   public func object(_ key: ObjectKey) async throws -> StoredObject? {
-    try await view(of: [key])[key]
+    try await readView(of: [key])[key]
   }
 
   /// Returns all objects of a kind at one revision, in one namespace if one is given. A key that
@@ -117,7 +117,7 @@ public struct ObjectAccess: Sendable {
   ) async throws -> (objects: [StoredObject], revision: Int64) {
     let prefix =
       namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
-      ?? Collection.objects(kind).prefix
+      ?? KeyCollection.objects(kind).prefix
     return try await list(prefix, skipsUnreadable: skipsUnreadable)
   }
 
@@ -125,7 +125,7 @@ public struct ObjectAccess: Sendable {
   public func list(_ prefix: Bytes, at revision: Int64 = 0, skipsUnreadable: Bool) async throws
     -> (objects: [StoredObject], revision: Int64)
   {
-    let end = Self.end(ofPrefix: prefix)
+    let end = Self.rangeEnd(ofPrefix: prefix)
     var objects: [StoredObject] = []
     var request = RangeRequest(
       key: prefix, rangeEnd: end, limit: Self.pageSize, revision: revision)
@@ -133,7 +133,7 @@ public struct ObjectAccess: Sendable {
       let page = try await client.range(request)
       if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
       objects +=
-        skipsUnreadable ? page.kvs.compactMap(Self.objectOrWarning) : try page.kvs.map(Self.object)
+        skipsUnreadable ? page.kvs.compactMap(Self.decodeObjectOrWarn) : try page.kvs.map(Self.decodeObject)
       guard page.more, let last = page.kvs.last else { return (objects, request.revision) }
       request.key = Bytes(last.key.array + [0])
     }
@@ -143,18 +143,18 @@ public struct ObjectAccess: Sendable {
   public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
     let prefix =
       namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
-      ?? Collection.objects(kind).prefix
+      ?? KeyCollection.objects(kind).prefix
     var request = WatchCreateRequest(
-      key: prefix, rangeEnd: Self.end(ofPrefix: prefix), startRevision: revision + 1, prevKv: true)
+      key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix), startRevision: revision + 1, prevKv: true)
     // Progress notifications let an idle watch survive compactions and member failures.
     request.progressNotify = true
     return client.watch(request)
   }
 
   /// Returns the Txn that an API server produces for a step, or nil if the step is outdated.
-  public func admitted(_ step: DelegatedStep) async throws -> ObjectTransaction? {
+  public func admittedTransaction(_ step: DelegatedStep) async throws -> ObjectTransaction? {
     guard let admission else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: an admission webhook or policy must check this change, but this command "
           + "bypasses the API server; use --kubeconfig")
     }
@@ -168,7 +168,7 @@ public struct ObjectAccess: Sendable {
   /// Commits the transaction. Returns false if a comparison fails. Events would get no lease, but
   /// administrator commands record none.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
-    var request = transaction.request(eventLease: 0)
+    var request = transaction.txnRequest(eventLease: 0)
     request.client = "keelson"
     return try await client.txn(request).succeeded
   }
@@ -179,7 +179,7 @@ public struct ObjectAccess: Sendable {
     guard let kv = try await client.range(RangeRequest(key: stored.bytes)).kvs.first else {
       return false
     }
-    do throws(UndecodableObject) {
+    do throws(UndecodableObjectError) {
       _ = try StoredObject(decoding: kv)
       return false
     } catch {
@@ -190,17 +190,17 @@ public struct ObjectAccess: Sendable {
     }
   }
 
-  public static func object(_ kv: KeyValue) throws -> StoredObject {
-    do throws(UndecodableObject) {
+  public static func decodeObject(_ kv: KeyValue) throws -> StoredObject {
+    do throws(UndecodableObjectError) {
       return try StoredObject(decoding: kv)
     } catch {
-      throw ObjectFailure("error: " + message(about: kv, error))
+      throw ObjectCommandError("error: " + message(about: kv, error))
     }
   }
 
   /// Returns nil, after printing a warning, if the value cannot be decoded.
-  public static func objectOrWarning(_ kv: KeyValue) -> StoredObject? {
-    do throws(UndecodableObject) {
+  public static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
+    do throws(UndecodableObjectError) {
       return try StoredObject(decoding: kv)
     } catch {
       printError("Warning: " + message(about: kv, error))
@@ -208,7 +208,7 @@ public struct ObjectAccess: Sendable {
     }
   }
 
-  private static func message(about kv: KeyValue, _ error: UndecodableObject) -> String {
+  private static func message(about kv: KeyValue, _ error: UndecodableObjectError) -> String {
     let reason =
       switch error {
       case .unknownKey: "the key does not have the format of a Kubernetes object key"
@@ -218,21 +218,21 @@ public struct ObjectAccess: Sendable {
       case .wrongIdentity:
         "its metadata does not match the name in the key, or lacks a required uid"
       }
-    return "cannot read the key \(GoText.quoted(kv.key)): \(reason); "
+    return "cannot read the key \(GoStringFormatting.quoted(kv.key)): \(reason); "
       + "restore it, or remove it with 'keelson store del'"
   }
 }
 
 /// An error of an object command, which prints the message and exits with code 1.
-public struct ObjectFailure: Error, CustomStringConvertible {
+public struct ObjectCommandError: Error, CustomStringConvertible {
   public let message: String
 
   public init(_ message: String) {
     self.message = message
   }
 
-  public static func conflict(_ key: ObjectKey) -> ObjectFailure {
-    ObjectFailure(
+  public static func conflict(_ key: ObjectKey) -> ObjectCommandError {
+    ObjectCommandError(
       "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" keeps being "
         + "modified by other clients; try again")
   }
@@ -245,5 +245,5 @@ public protocol AdmissionClient: Sendable {
   /// The directory of the cluster that the command uses, if it is known.
   var directory: String? { get }
 
-  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome
+  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.AdmissionOutcome
 }

@@ -7,19 +7,19 @@ extension Command {
     "acme", summary: "Obtain and renew TLS certificates (started by addon enable acme)."
   ) {
     var flags = FlagSet(command: "keelson acme")
-    flags.declareAddOnProcess()
+    flags.declareAddOnProcessFlags()
     flags.declare("acme-server", .text, help: "URL of the ACME directory")
     flags.declare("email", .text, help: "contact address of the ACME account")
     flags.declare("ca-file", .text, help: "CA certificates that verify the ACME server")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      func optional(_ name: String) -> String? {
+      func textIfNotEmpty(_ name: String) -> String? {
         values.text(name).isEmpty ? nil : values.text(name)
       }
       return runAddOnProcess("acme", values) { client, _, logger in
         try CertificateIssuer(
-          server: values.text("acme-server"), email: optional("email"), caFile: optional("ca-file"),
+          server: values.text("acme-server"), email: textIfNotEmpty("email"), caFile: textIfNotEmpty("ca-file"),
           client: client, logger: logger
         ).start()
       }

@@ -6,8 +6,8 @@ import Linux
 
 extension FlagSet {
   /// Declares the flags that `runAddOnProcess` reads.
-  public mutating func declareAddOnProcess() {
-    declareAPIAccess()
+  public mutating func declareAddOnProcessFlags() {
+    declareAPIAccessFlags()
     declare("log-level", .text, default: "info", help: "log level: debug, info, warn or error")
   }
 }

@@ -6,8 +6,8 @@ import Linux
 
 extension FlagSet {
   /// Declares the flags of an add-on process that runs an `AddOnServer`.
-  mutating func declareAddOnServer() {
-    declareAddOnProcess()
+  mutating func declareAddOnServerFlags() {
+    declareAddOnProcessFlags()
     declare("listen", .repeated, help: "IP:PORT on which to serve HTTPS; can be repeated")
     declare(
       "cert-dir", .text, help: "directory that contains the TLS files serving.crt and serving.key")
@@ -20,14 +20,14 @@ extension FlagValues {
   )
     throws -> AddOnServer
   {
-    let addresses = try repeated("listen").map { text in
+    let addresses = try repeatedValues("listen").map { text in
       guard let address = SocketAddress(flag: text) else {
-        throw BadFlag("--listen \(text): expected an IP address and a port, such as 127.0.0.1:8443")
+        throw InvalidFlagError("--listen \(text): expected an IP address and a port, such as 127.0.0.1:8443")
       }
       return address
     }
     guard !addresses.isEmpty, isGiven("cert-dir") else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--listen and --cert-dir are required; this server is normally started by "
           + "'keelson addon enable', which sets both flags")
     }

@@ -8,7 +8,7 @@ extension Command {
   public static let marathon = Command("marathon-server", summary: "Serve the Marathon API.") {
     var flags = FlagSet(
       command: "keelson marathon-server")
-    flags.declareAddOnServer()
+    flags.declareAddOnServerFlags()
     flags.declare(
       "image", .text,
       help: "container image for apps that do not specify one; also used to download the "

@@ -55,26 +55,26 @@ struct MonitorFlags {
     return flags
   }
 
-  func settings() throws(BadFlag) -> MonitorSettings {
+  func settings() throws(InvalidFlagError) -> MonitorSettings {
     let (directory, interval) = (values.text("data-dir"), values.duration("interval"))
     guard !directory.isEmpty else {
-      throw BadFlag("--data-dir is required: specify the directory in which to store metrics")
+      throw InvalidFlagError("--data-dir is required: specify the directory in which to store metrics")
     }
     guard ScrapeSettings.intervals.contains(interval) else {
-      throw BadFlag("--interval: expected a duration from 1s to 24h")
+      throw InvalidFlagError("--interval: expected a duration from 1s to 24h")
     }
     var settings = MonitorSettings(directory: directory, interval: interval)
-    settings.clusterStatus = try clusterStatus()
+    settings.clusterStatus = try clusterStatusProvider()
     settings.requiresToken = values.text("authentication") == "token"
     guard
       settings.requiresToken
         ? !values.text("kubeconfig").isEmpty : values.text("authentication") == "none"
     else {
-      throw BadFlag("--authentication: expected none, or token together with --kubeconfig")
+      throw InvalidFlagError("--authentication: expected none, or token together with --kubeconfig")
     }
-    settings.limits = try limits()
+    settings.limits = try storageLimits()
     settings.externalURL = try externalURL()
-    settings.staticTargets = try targets(every: interval)
+    settings.staticTargets = try scrapeTargets(every: interval)
     settings.nodePages = try parseJobFlag("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
       let fields = Self.commaSeparatedFields(text)
       guard fields.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
@@ -84,40 +84,40 @@ struct MonitorFlags {
       Self.commaSeparatedFields(values.text("listen")), of: "listen", like: "127.0.0.1:9090",
       SocketAddress.init(flag:))
     settings.allowedClients = try Self.parseEach(
-      values.list("allow"), of: "allow", like: "192.0.2.0/24"
+      values.listValue("allow"), of: "allow", like: "192.0.2.0/24"
     ) {
       IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
     }
     return settings
   }
 
-  private func clusterStatus() throws(BadFlag) -> (@Sendable () async throws -> Bytes)? {
+  private func clusterStatusProvider() throws(InvalidFlagError) -> (@Sendable () async throws -> Bytes)? {
     guard let directory = values.givenText("cluster-dir") else { return nil }
     do {
-      return try StatusProgram(directory: directory, format: .prometheus).inBackground()
+      return try StatusProgram(directory: directory, format: .prometheus).backgroundOutputProvider()
     } catch {
-      throw BadFlag("cannot create a worker thread: \(error)")
+      throw InvalidFlagError("cannot create a worker thread: \(error)")
     }
   }
 
-  private func externalURL() throws(BadFlag) -> String? {
+  private func externalURL() throws(InvalidFlagError) -> String? {
     let text = values.text("external-url")
     if text == "auto" { return nil }
     guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
-      throw BadFlag("--external-url: expected \"auto\" or a URL such as https://metrics.example")
+      throw InvalidFlagError("--external-url: expected \"auto\" or a URL such as https://metrics.example")
     }
     return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
   }
 
-  private func limits() throws(BadFlag) -> SeriesStorageLimits {
+  private func storageLimits() throws(InvalidFlagError) -> SeriesStorageLimits {
     guard let bytes = Quantity(values.text("max-size"))?.value, bytes >= 1 << 20 else {
-      throw BadFlag("--max-size: expected a size of at least 1Mi, such as 16Gi")
+      throw InvalidFlagError("--max-size: expected a size of at least 1Mi, such as 16Gi")
     }
     guard values.duration("retention") >= .seconds(1) else {
-      throw BadFlag("--retention: expected a duration of at least 1s, such as 336h")
+      throw InvalidFlagError("--retention: expected a duration of at least 1s, such as 336h")
     }
     guard (1...100_000_000).contains(values.integer("max-series")) else {
-      throw BadFlag("--max-series: expected a number from 1 to 100000000")
+      throw InvalidFlagError("--max-series: expected a number from 1 to 100000000")
     }
     var limits = SeriesStorageLimits()
     limits.bytesMax = Int(bytes)
@@ -126,7 +126,7 @@ struct MonitorFlags {
     return limits
   }
 
-  private func targets(every interval: Duration) throws(BadFlag) -> [ScrapeTarget] {
+  private func scrapeTargets(every interval: Duration) throws(InvalidFlagError) -> [ScrapeTarget] {
     let tls = try parseJobFlag(
       "job-tls", like: "web=ca.crt or web=ca.crt,client.crt,client.key; the files must exist"
     ) { job, text in
@@ -139,7 +139,7 @@ struct MonitorFlags {
       return ScrapeTarget(job: job, address: address, settings: settings)
     }
     guard Set(targets.map(\.labels)).count == targets.count else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--target: two targets have the same job name, host and port; rename one of the jobs")
     }
     return targets
@@ -158,9 +158,9 @@ struct MonitorFlags {
   private func parseJobFlag<Item>(
     _ flag: String, like example: String, _ read: (String, String) -> Item?
   )
-    throws(BadFlag) -> [Item]
+    throws(InvalidFlagError) -> [Item]
   {
-    let texts = flag == "target" ? values.list(flag) : values.repeated(flag)
+    let texts = flag == "target" ? values.listValue(flag) : values.repeatedValues(flag)
     return try Self.parseEach(texts, of: flag, like: example) { text in
       let parts = text.split(byte: "=", maxSplits: 1).map(String.init)
       return parts.count == 2 && !parts[0].contains("?") ? read(parts[0], parts[1]) : nil
@@ -169,10 +169,10 @@ struct MonitorFlags {
 
   private static func parseEach<Item>(
     _ texts: [String], of flag: String, like example: String, _ read: (String) -> Item?
-  ) throws(BadFlag) -> [Item] {
-    try texts.map { text throws(BadFlag) in
+  ) throws(InvalidFlagError) -> [Item] {
+    try texts.map { text throws(InvalidFlagError) in
       guard let item = read(text) else {
-        throw BadFlag("--\(flag) \(text): expected a value such as \(example)")
+        throw InvalidFlagError("--\(flag) \(text): expected a value such as \(example)")
       }
       return item
     }

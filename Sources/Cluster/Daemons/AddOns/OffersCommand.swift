@@ -8,7 +8,7 @@ extension Command {
     "offers", summary: "Serve the Mesos scheduler API (started by addon enable offers)."
   ) {
     var flags = FlagSet(command: "keelson offers")
-    flags.declareAddOnServer()
+    flags.declareAddOnServerFlags()
     flags.declare(
       "image", .text, default: "busybox", help: "container image for tasks that do not specify one")
     return flags

@@ -20,7 +20,7 @@ extension Command {
         printError("--log-level: expected debug, info, warn or error")
         return 2
       }
-      do throws(BadFlag) {
+      do throws(InvalidFlagError) {
         let configuration = try APIServerFlags(values).configuration()
         return serve(configuration, values, Logger("apiserver", minimum: level))
       } catch {
@@ -48,7 +48,7 @@ extension FlagSet {
       "cluster-dir", .text,
       help: "data directory of the cluster, from which the built-in dashboard reads the "
         + "certificates and the scheduler configuration (scheduler.yaml)")
-    AccessFlags.declare(in: &flags)
+    APIAccessFlags.declare(in: &flags)
     HistoryFlags.declare(in: &flags)
     flags.declare(
       "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
@@ -117,84 +117,84 @@ public struct APIServerFlags {
     self.values = values
   }
 
-  func configuration() throws(BadFlag) -> APIServerConfiguration {
+  func configuration() throws(InvalidFlagError) -> APIServerConfiguration {
     let texts = values.text("bind-address").split(byte: ",")
     let hosts = texts.compactMap { SocketHost(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
-      throw BadFlag("--bind-address: expected an IP address, or several separated by commas")
+      throw InvalidFlagError("--bind-address: expected an IP address, or several separated by commas")
     }
     guard let port = UInt16(exactly: values.integer("secure-port")) else {
-      throw BadFlag("--secure-port: must be between 0 and 65535")
+      throw InvalidFlagError("--secure-port: must be between 0 and 65535")
     }
     var configuration = APIServerConfiguration(
-      core: try core(), address: SocketAddress(host, port: port), tls: try serving())
+      core: try coreConfiguration(), address: SocketAddress(host, port: port), tls: try servingTLSContext())
     configuration.additionalHosts = Array(hosts.dropFirst())
-    configuration.predecessor = try values.predecessor()
-    configuration.tokens = try tokens()
-    configuration.agents = try agents()
+    configuration.predecessor = try values.predecessorPID()
+    configuration.tokens = try tokenKeys()
+    configuration.agents = try kubeletClientTLSContext()
     configuration.frontProxy = try credentials("proxy-client-cert-file", "proxy-client-key-file")
     // Unusable files must cause an error at startup, and not at the first request.
-    _ = try configuration.frontProxy.map { clientCredentials throws(BadFlag) in
-      try context(.client(clientCredentials, trustedFile: clientCredentials.certificateFile))
+    _ = try configuration.frontProxy.map { clientCredentials throws(InvalidFlagError) in
+      try makeTLSContext(.client(clientCredentials, trustedFile: clientCredentials.certificateFile))
     }
-    configuration.auditLog = try AccessFlags(values).auditFile()
+    configuration.auditLog = try APIAccessFlags(values).auditFile()
     configuration.history = try HistoryFlags(values).configuration()
     return configuration
   }
 
   /// Reads the flags that need none of the server's own keys.
-  public func core() throws(BadFlag) -> APICore.Configuration {
-    var core = APICore.Configuration(entropy: Machine.randomWord())
+  public func coreConfiguration() throws(InvalidFlagError) -> APICore.Configuration {
+    var core = APICore.Configuration(entropy: Machine.randomUInt64())
     core.settings = try settings()
     core.requestTimeout = values.duration("request-timeout")
     guard core.requestTimeout >= .seconds(1), core.requestTimeout <= .seconds(3600) else {
-      throw BadFlag("--request-timeout: must be between 1s and 1h")
+      throw InvalidFlagError("--request-timeout: must be between 1s and 1h")
     }
-    try AccessFlags(values).apply(to: &core)
+    try APIAccessFlags(values).apply(to: &core)
     return core
   }
 
-  private func settings() throws(BadFlag) -> APISettings {
+  private func settings() throws(InvalidFlagError) -> APISettings {
     var settings = APISettings()
     settings.hasServiceAccounts = true
     settings.issuer = values.text("service-account-issuer")
     guard !settings.issuer.isEmpty else {
-      throw BadFlag("--service-account-issuer: expected a URL")
+      throw InvalidFlagError("--service-account-issuer: expected a URL")
     }
-    let audiences = values.repeated("api-audiences").flatMap { $0.split(byte: ",") }
+    let audiences = values.repeatedValues("api-audiences").flatMap { $0.split(byte: ",") }
     settings.audiences = audiences.isEmpty ? [settings.issuer] : audiences.map(String.init)
     return settings
   }
 
-  private func serving() throws(BadFlag) -> TLSContext {
+  private func servingTLSContext() throws(InvalidFlagError) -> TLSContext {
     guard let credentials = try credentials("tls-cert-file", "tls-private-key-file") else {
-      throw BadFlag("--tls-cert-file and --tls-private-key-file are required")
+      throw InvalidFlagError("--tls-cert-file and --tls-private-key-file are required")
     }
-    let clients = path("client-ca-file")
-    return try context(
-      APIServerConfiguration.settings(credentials, clients: clients).restricted(
+    let clients = pathIfSet("client-ca-file")
+    return try makeTLSContext(
+      APIServerConfiguration.servingTLSSettings(credentials, clients: clients).restricted(
         by: values.tlsPolicy()))
   }
 
-  private func agents() throws(BadFlag) -> TLSContext? {
+  private func kubeletClientTLSContext() throws(InvalidFlagError) -> TLSContext? {
     let clientCredentials = try credentials("kubelet-client-certificate", "kubelet-client-key")
-    let caFile = path("kubelet-certificate-authority")
+    let caFile = pathIfSet("kubelet-certificate-authority")
     guard let clientCredentials else {
       if caFile == nil { return nil }
-      throw BadFlag(
+      throw InvalidFlagError(
         "--kubelet-certificate-authority requires --kubelet-client-certificate and "
           + "--kubelet-client-key: node agents reject clients without a certificate")
     }
     guard let caFile else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--kubelet-client-certificate requires --kubelet-certificate-authority")
     }
-    return try context(.client(clientCredentials, trustedFile: caFile, protocols: ["http/1.1"]))
+    return try makeTLSContext(.client(clientCredentials, trustedFile: caFile, protocols: ["http/1.1"]))
   }
 
-  private func tokens() throws(BadFlag) -> TokenKeys? {
-    let files = values.repeated("service-account-key-file")
-    let signing = path("service-account-signing-key-file")
+  private func tokenKeys() throws(InvalidFlagError) -> TokenKeys? {
+    let files = values.repeatedValues("service-account-key-file")
+    let signing = pathIfSet("service-account-signing-key-file")
     if files.isEmpty && signing == nil { return nil }
     do throws(CryptoError) {
       var signer: TokenSigner?
@@ -207,7 +207,7 @@ public struct APIServerFlags {
       }
       return TokenKeys(signer: signer, verifier: try TokenVerifier(keys))
     } catch {
-      throw BadFlag("cannot load the service account keys: \(error)")
+      throw InvalidFlagError("cannot load the service account keys: \(error)")
     }
   }
 
@@ -221,25 +221,25 @@ public struct APIServerFlags {
 
   private func credentials(
     _ certificate: String, _ key: String
-  ) throws(BadFlag) -> TLSCredentials? {
-    switch (path(certificate), path(key)) {
+  ) throws(InvalidFlagError) -> TLSCredentials? {
+    switch (pathIfSet(certificate), pathIfSet(key)) {
     case (let certificate?, let key?):
       return TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     case (nil, nil): return nil
-    case (.some, nil): throw BadFlag("--\(certificate) requires --\(key)")
-    case (nil, .some): throw BadFlag("--\(key) requires --\(certificate)")
+    case (.some, nil): throw InvalidFlagError("--\(certificate) requires --\(key)")
+    case (nil, .some): throw InvalidFlagError("--\(key) requires --\(certificate)")
     }
   }
 
-  private func context(_ settings: TLSSettings) throws(BadFlag) -> TLSContext {
+  private func makeTLSContext(_ settings: TLSSettings) throws(InvalidFlagError) -> TLSContext {
     do throws(CryptoError) {
       return try TLSContext(settings)
     } catch {
-      throw BadFlag(error.description)
+      throw InvalidFlagError(error.description)
     }
   }
 
-  private func path(_ name: String) -> String? {
+  private func pathIfSet(_ name: String) -> String? {
     values.text(name).isEmpty ? nil : values.text(name)
   }
 }

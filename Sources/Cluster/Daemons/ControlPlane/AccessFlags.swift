@@ -8,7 +8,7 @@ import JSON
 import Linux
 
 /// Reads the flags of `keelson apiserver` for external tokens, the audit log and flow control.
-public struct AccessFlags {
+public struct APIAccessFlags {
   private let values: FlagValues
 
   public init(_ values: FlagValues) {
@@ -58,7 +58,7 @@ public struct AccessFlags {
     flags.declare(
       "oidc-signing-algs", .repeated,
       help: "comma-separated signing algorithms to accept in ID tokens: "
-        + "\(WebKey.algorithms.joined(separator: ", ")) (default RS256)")
+        + "\(JSONWebKey.algorithms.joined(separator: ", ")) (default RS256)")
     flags.declare(
       "oidc-username-claim", .text, default: "sub", help: "OIDC claim to use as the user name")
     flags.declare(
@@ -71,113 +71,113 @@ public struct AccessFlags {
       "oidc-required-claim", .repeated, help: "NAME=VALUE claim that every ID token must contain")
   }
 
-  func apply(to core: inout APICore.Configuration) throws(BadFlag) {
+  func apply(to core: inout APICore.Configuration) throws(InvalidFlagError) {
     core.settings.hasBootstrapTokens = values.boolean("enable-bootstrap-token-auth")
-    core.settings.oidc = try oidc(serviceAccountIssuer: core.settings.issuer)
+    core.settings.oidc = try oidcSettings(serviceAccountIssuer: core.settings.issuer)
     core.auditPolicy = try auditPolicy()
-    core.seats = try number("max-requests-inflight") + number("max-mutating-requests-inflight")
+    core.seats = try boundedInteger("max-requests-inflight") + boundedInteger("max-mutating-requests-inflight")
     guard core.seats > 0 else {
-      throw BadFlag("--max-requests-inflight and --max-mutating-requests-inflight cannot both be 0")
+      throw InvalidFlagError("--max-requests-inflight and --max-mutating-requests-inflight cannot both be 0")
     }
   }
 
   // MARK: - The audit log
 
-  private func auditPolicy() throws(BadFlag) -> AuditPolicy? {
+  private func auditPolicy() throws(InvalidFlagError) -> AuditPolicy? {
     let path = values.text("audit-policy-file")
     guard path.isEmpty == values.text("audit-log-path").isEmpty else {
-      throw BadFlag("--audit-policy-file and --audit-log-path must be set together")
+      throw InvalidFlagError("--audit-policy-file and --audit-log-path must be set together")
     }
-    guard let text = try file("audit-policy-file") else { return nil }
+    guard let text = try readFile("audit-policy-file") else { return nil }
     do throws(JSONFieldError) {
       return try AuditPolicy(parsing: text)
     } catch {
-      throw BadFlag("--audit-policy-file: \(path): \(error)")
+      throw InvalidFlagError("--audit-policy-file: \(path): \(error)")
     }
   }
 
   /// Creates the file and its directory, so that an unwritable path causes an error at startup.
-  public func auditFile() throws(BadFlag) -> AuditFile? {
+  public func auditFile() throws(InvalidFlagError) -> AuditFile? {
     let path = values.text("audit-log-path")
     guard !path.isEmpty else { return nil }
     var rotation = AuditRotation()
-    let mebibytes = try number("audit-log-maxsize")
+    let mebibytes = try boundedInteger("audit-log-maxsize")
     if mebibytes > 0 { rotation.bytesMax = UInt64(mebibytes) << 20 }
-    rotation.backupsMax = try number("audit-log-maxbackup")
-    rotation.daysMax = Int64(try number("audit-log-maxage"))
+    rotation.backupsMax = try boundedInteger("audit-log-maxbackup")
+    rotation.daysMax = Int64(try boundedInteger("audit-log-maxage"))
     do throws(Errno) {
       return try AuditFile(path: path, rotation)
     } catch {
-      throw BadFlag("--audit-log-path: \(path): \(error)")
+      throw InvalidFlagError("--audit-log-path: \(path): \(error)")
     }
   }
 
   // MARK: - OIDC
 
-  private func oidc(serviceAccountIssuer ownIssuer: String) throws(BadFlag) -> OIDCSettings? {
+  private func oidcSettings(serviceAccountIssuer ownIssuer: String) throws(InvalidFlagError) -> OIDCSettings? {
     let (issuer, clientID) = (values.text("oidc-issuer-url"), values.text("oidc-client-id"))
     guard !issuer.isEmpty, !clientID.isEmpty else {
       let names = FlagSet.ofAPIServer.flags.map(\.name).filter { $0.hasPrefix("oidc-") }
       guard let setFlag = names.first(where: values.isGiven) else { return nil }
-      throw BadFlag("--\(setFlag) requires both --oidc-issuer-url and --oidc-client-id")
+      throw InvalidFlagError("--\(setFlag) requires both --oidc-issuer-url and --oidc-client-id")
     }
-    guard Self.isIssuer(issuer) else {
-      throw BadFlag("--oidc-issuer-url: expected an https URL without a query string or fragment")
+    guard Self.isValidIssuerURL(issuer) else {
+      throw InvalidFlagError("--oidc-issuer-url: expected an https URL without a query string or fragment")
     }
     guard issuer != ownIssuer else {
-      throw BadFlag("--oidc-issuer-url: must differ from --service-account-issuer")
+      throw InvalidFlagError("--oidc-issuer-url: must differ from --service-account-issuer")
     }
     var settings = OIDCSettings(issuer: issuer, clientID: clientID)
-    if let pem = try file("oidc-ca-file") {
+    if let pem = try readFile("oidc-ca-file") {
       do throws(CryptoError) { _ = try Certificate(pem: pem) } catch {
-        throw BadFlag("--oidc-ca-file: \(values.text("oidc-ca-file")): no PEM certificate found")
+        throw InvalidFlagError("--oidc-ca-file: \(values.text("oidc-ca-file")): no PEM certificate found")
       }
       settings.caBundle = pem
     }
-    if let keys = try file("oidc-jwks-file") {
+    if let keys = try readFile("oidc-jwks-file") {
       guard (try? JSONValue(parsing: keys))?["keys"]?.array != nil else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--oidc-jwks-file: the file must contain a JWK Set, such as {\"keys\": [...]}")
       }
       settings.keyFile = values.text("oidc-jwks-file")
     }
-    let algorithms = values.list("oidc-signing-algs")
-    if let unknown = algorithms.first(where: { !WebKey.algorithms.contains($0) }) {
-      throw BadFlag(
+    let algorithms = values.listValue("oidc-signing-algs")
+    if let unknown = algorithms.first(where: { !JSONWebKey.algorithms.contains($0) }) {
+      throw InvalidFlagError(
         "--oidc-signing-algs: \(unknown) is not one of "
-          + "\(WebKey.algorithms.joined(separator: ", "))")
+          + "\(JSONWebKey.algorithms.joined(separator: ", "))")
     }
     if !algorithms.isEmpty { settings.algorithms = algorithms }
     settings.usernameClaim = values.text("oidc-username-claim")
     settings.usernamePrefix = values.text("oidc-username-prefix")
     settings.groupsClaim = values.text("oidc-groups-claim")
     settings.groupsPrefix = values.text("oidc-groups-prefix")
-    for claim in values.repeated("oidc-required-claim") {
+    for claim in values.repeatedValues("oidc-required-claim") {
       let sides = claim.split(byte: "=", maxSplits: 1).map(String.init)
-      guard sides.count == 2 else { throw BadFlag("--oidc-required-claim: expected NAME=VALUE") }
+      guard sides.count == 2 else { throw InvalidFlagError("--oidc-required-claim: expected NAME=VALUE") }
       settings.requiredClaims[sides[0]] = sides[1]
     }
     return settings
   }
 
-  private static func isIssuer(_ text: String) -> Bool {
+  private static func isValidIssuerURL(_ text: String) -> Bool {
     (try? URL(text))?.scheme == "https" && !text.contains("?") && !text.contains("#")
   }
 
   // MARK: - Values
 
-  private func number(_ flag: String) throws(BadFlag) -> Int {
+  private func boundedInteger(_ flag: String) throws(InvalidFlagError) -> Int {
     guard (0...1_000_000).contains(values.integer(flag)) else {
-      throw BadFlag("--\(flag): 0 to 1000000")
+      throw InvalidFlagError("--\(flag): 0 to 1000000")
     }
     return Int(values.integer(flag))
   }
 
-  private func file(_ flag: String) throws(BadFlag) -> Bytes? {
+  private func readFile(_ flag: String) throws(InvalidFlagError) -> Bytes? {
     let path = values.text(flag)
     guard !path.isEmpty else { return nil }
     do throws(Errno) { return try Files.read(path) } catch {
-      throw BadFlag("--\(flag): \(path): \(error)")
+      throw InvalidFlagError("--\(flag): \(path): \(error)")
     }
   }
 }

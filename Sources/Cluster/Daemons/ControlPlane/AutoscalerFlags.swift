@@ -42,25 +42,25 @@ public enum AutoscalerFlags {
         + "scaling")
   }
 
-  static func settings(_ values: FlagValues) throws(BadFlag) -> AutoscalerSettings {
+  static func settings(_ values: FlagValues) throws(InvalidFlagError) -> AutoscalerSettings {
     var settings = AutoscalerSettings()
     for (name, field, _) in durations {
       let secondsMin = field == \.syncPeriod ? 1 : 0
       let duration = values.duration(prefix + name)
       guard duration >= .seconds(secondsMin), duration <= .seconds(86_400) else {
-        throw BadFlag("--\(prefix)\(name): must be between \(secondsMin)s and 24h")
+        throw InvalidFlagError("--\(prefix)\(name): must be between \(secondsMin)s and 24h")
       }
       settings[keyPath: field] = duration
     }
     guard let fraction = Double(values.text(tolerance)), (0...1).contains(fraction) else {
-      throw BadFlag("--\(tolerance): expected a number from 0 to 1, such as 0.1")
+      throw InvalidFlagError("--\(tolerance): expected a number from 0 to 1, such as 0.1")
     }
     settings.tolerance = fraction
     return settings
   }
 
   /// Validates the flags, and returns the values of those that are set, by name.
-  public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String: String] {
     let settings = try settings(values)
     var texts = [tolerance: "\(settings.tolerance)"]
     for (name, field, _) in durations {

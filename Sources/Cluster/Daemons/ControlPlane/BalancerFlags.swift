@@ -26,28 +26,28 @@ public enum BalancerFlags {
       help: "timeout for each run of the load balancer provider program")
   }
 
-  static func settings(_ values: FlagValues) throws(BadFlag) -> BalancerSettings {
+  static func settings(_ values: FlagValues) throws(InvalidFlagError) -> BalancerSettings {
     var settings = BalancerSettings()
-    settings.pool = try addresses(values.text(pool))
+    settings.pool = try parseAddressPool(values.text(pool))
     settings.usesNodes = values.text(pool) == "nodes"
     settings.provider = values.text(provider).isEmpty ? nil : values.text(provider)
     guard settings.provider?.hasPrefix(bytes: "/") != false else {
-      throw BadFlag("--\(provider): expected the absolute path of a program")
+      throw InvalidFlagError("--\(provider): expected the absolute path of a program")
     }
     settings.providerTimeout = values.duration(timeout)
     guard (.seconds(1) ... .seconds(3600)).contains(settings.providerTimeout) else {
-      throw BadFlag("--\(timeout): must be between 1s and 1h")
+      throw InvalidFlagError("--\(timeout): must be between 1s and 1h")
     }
     return settings
   }
 
   /// Validates the flags, and returns the values of those that are set, by name.
-  public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String: String] {
     let settings = try settings(values)
     // Only this check requires the program. The controller manager starts without it, because
     // everything else depends on that component.
     if let path = settings.provider, !Files.exists(path) {
-      throw BadFlag("--\(provider): \(path) does not exist")
+      throw InvalidFlagError("--\(provider): \(path) does not exist")
     }
     let texts = [
       pool: values.text(pool), provider: values.text(provider),
@@ -56,9 +56,9 @@ public enum BalancerFlags {
     return texts.filter { values.isGiven($0.key) }
   }
 
-  public static func addresses(_ text: String) throws(BadFlag) -> AddressPool {
+  public static func parseAddressPool(_ text: String) throws(InvalidFlagError) -> AddressPool {
     do { return try AddressPool(parsing: text == "nodes" ? "" : text) } catch {
-      throw BadFlag("--\(pool): \(error)")
+      throw InvalidFlagError("--\(pool): \(error)")
     }
   }
 }

@@ -28,7 +28,7 @@ struct ComponentCommand: Sendable {
     var flags = FlagSet(command: "keelson \(name)", environmentPrefixes: ["KEELSON_"])
     flags.declareStoreFlags()
     if isControllerManager {
-      declareControllerManager(in: &flags)
+      declareControllerManagerFlags(in: &flags)
     } else {
       flags.declare(
         "config", .text,
@@ -77,7 +77,7 @@ struct ComponentCommand: Sendable {
         printError("--leader-elect-lease-duration: must be between 2s and 10m")
         return 2
       }
-      do throws(BadFlag) {
+      do throws(InvalidFlagError) {
         let logger = Logger(name, minimum: try values.logLevel())
         guard let selected = try reconcilers(values, logger) else { return 2 }
         let address = try values.socketAddress("metrics-address")
@@ -89,8 +89,8 @@ struct ComponentCommand: Sendable {
     }
   }
 
-  private func declareControllerManager(in flags: inout FlagSet) {
-    let names = ReconcilerTable.controllerManager().map(\.name).joined(separator: ", ")
+  private func declareControllerManagerFlags(in flags: inout FlagSet) {
+    let names = ReconcilerTable.controllerManagerReconcilers().map(\.name).joined(separator: ", ")
     flags.declare(
       "only", .repeated,
       help: "comma-separated controllers to run (default: all); valid names: \(names)"
@@ -133,7 +133,7 @@ struct ComponentCommand: Sendable {
   /// Returns nil after printing an error about a flag.
   private func reconcilers(
     _ values: FlagValues, _ logger: Logger
-  ) throws(BadFlag) -> [any Reconciler]? {
+  ) throws(InvalidFlagError) -> [any Reconciler]? {
     guard isControllerManager else {
       var configuration = try values.schedulerConfiguration("config")
       for field in configuration.ignoredFields {
@@ -144,27 +144,27 @@ struct ComponentCommand: Sendable {
       if values.isGiven("seed") {
         configuration.setSeed(UInt64(bitPattern: values.integer("seed")))
       }
-      return ReconcilerTable.scheduler(configuration)
+      return ReconcilerTable.schedulerReconcilers(configuration)
     }
     guard let servers = apiServers(values) else { return nil }
-    let all = ReconcilerTable.controllerManager(
+    let all = ReconcilerTable.controllerManagerReconcilers(
       apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
       serviceRanges: try ServiceRangeFlags.ranges(values),
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
       balancers: try BalancerFlags.settings(values),
       signToken: try SigningFlags.tokenSigner(values))
-    return select(all, values)
+    return selectReconcilers(all, values)
   }
 
   /// Prints an error and returns nil if `--only` names an unknown controller.
-  private func select(
+  private func selectReconcilers(
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
     guard values.isGiven("only") else { return reconcilers }
-    let requestedNames = values.repeated("only").flatMap { $0.split(byte: ",").map(String.init) }
+    let requestedNames = values.repeatedValues("only").flatMap { $0.split(byte: ",").map(String.init) }
     let names = reconcilers.map(\.name)
     for name in requestedNames where !names.contains(name) {
-      let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
+      let hint = SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
       printError(
         "--only: unknown controller \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
       return nil
@@ -179,10 +179,10 @@ struct ComponentCommand: Sendable {
   /// Prints an error and returns nil if a flag is invalid.
   private func apiServers(_ values: FlagValues) -> APIServerInfo? {
     var info = APIServerInfo()
-    guard let root = certificates("root-ca-file", values),
-      let agents = certificates("kubelet-certificate-authority", values),
-      let clients = certificates("client-ca-file", values),
-      let proxies = certificates("requestheader-client-ca-file", values)
+    guard let root = readCertificates("root-ca-file", values),
+      let agents = readCertificates("kubelet-certificate-authority", values),
+      let clients = readCertificates("client-ca-file", values),
+      let proxies = readCertificates("requestheader-client-ca-file", values)
     else { return nil }
     info.rootCertificates = root
     if !root.isEmpty, !agents.isEmpty, agents != root {
@@ -190,8 +190,8 @@ struct ComponentCommand: Sendable {
     }
     info.clientCertificates = clients
     info.proxyCertificates = proxies
-    info.proxyNames = values.list("requestheader-allowed-names")
-    for text in values.repeated("api-servers").flatMap({ $0.split(byte: ",") }) {
+    info.proxyNames = values.listValue("requestheader-allowed-names")
+    for text in values.repeatedValues("api-servers").flatMap({ $0.split(byte: ",") }) {
       guard let address = SocketAddress(flag: String(text)), address.port > 0 else {
         printError("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
         return nil
@@ -203,7 +203,7 @@ struct ComponentCommand: Sendable {
 
   /// Returns "" if the flag is unset. Prints an error and returns nil if the file is unreadable
   /// or has other content.
-  private func certificates(_ flag: String, _ values: FlagValues) -> String? {
+  private func readCertificates(_ flag: String, _ values: FlagValues) -> String? {
     guard values.isGiven(flag) else { return "" }
     let path = values.text(flag)
     do throws(Errno) {
@@ -248,7 +248,7 @@ struct ComponentCommand: Sendable {
       var configuration = ControlComponent.Configuration(
         identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
         reconcilers: selected,
-        entropy: Machine.randomWord())
+        entropy: Machine.randomUInt64())
       configuration.hasServiceAccounts = isControllerManager
       configuration.hasAdmissionRules = true
       configuration.isColdStandby = values.boolean("cold-standby")
@@ -262,7 +262,7 @@ struct ComponentCommand: Sendable {
         delegation: api.map {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
         }, runExternalCall: try ExternalCallRunner(loop: loop).run)
-      let port = try HealthPort.listening(
+      let port = try HealthServer.listening(
         on: address, isDefault: !values.isGiven("metrics-address"), loop: loop,
         logger: logger, metrics: { process.metricsPage },
         notReadyReasons: { process.notReadyReasons })

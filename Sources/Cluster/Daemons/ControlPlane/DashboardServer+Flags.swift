@@ -26,7 +26,7 @@ extension DashboardServer {
     let directory = path.isEmpty ? nil : try ClusterDirectory(path)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
-    @Sendable func scheduling() throws -> SchedulerConfiguration {
+    @Sendable func schedulerConfiguration() throws -> SchedulerConfiguration {
       guard let file = directory?.schedulerFile, Files.exists(file) else { return .init() }
       return try SchedulerConfiguration(file: file)
     }
@@ -36,25 +36,25 @@ extension DashboardServer {
         CertificateLifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue
       },
       status: try directory.map {
-        try StatusProgram(directory: $0.path, format: .json).inBackground()
+        try StatusProgram(directory: $0.path, format: .json).backgroundOutputProvider()
       }
     ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(
         endpoints: urls, credentials: credentials, options: options, loop: loop)
     } explain: { evidence in
-      try await ObjectAccess(client: store).explanation(
+      try await DirectObjectClient(client: store).explanation(
         of: evidence.subject, among: evidence.view, isPartial: evidence.isPartial,
-        scheduling: scheduling())
+        scheduling: schedulerConfiguration())
     } plan: { context in
       guard let json = try? JSONValue(untrusted: context.request.body) else {
         throw APIStatus.badRequest("the request body is not valid JSON")
       }
       do {
-        return try await PlanRequest(json, types: context.view.types).run(
-          on: ObjectAccess(client: store), Array(context.view.objects(in: .registry)), at: 0,
-          scheduling(), allows: context.allows)
-      } catch let failure as ObjectFailure {
+        return try await ForecastRequest(json, types: context.view.types).evaluate(
+          on: DirectObjectClient(client: store), Array(context.view.objects(in: .registry)), at: 0,
+          schedulerConfiguration(), allows: context.allows)
+      } catch let failure as ObjectCommandError {
         throw APIStatus.badRequest(failure.message)
       }
     }

@@ -22,14 +22,14 @@ struct ExternalCallRunner {
   func run(_ call: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
     // The deadline includes the wait for a thread, because the next leader relies on it.
     let deadline = Machine.now() + call.timeout
-    loop.offload(to: workers, { Self.outcome(of: call, by: deadline) }, completion: finish)
+    loop.offload(to: workers, { Self.runProgram(of: call, by: deadline) }, completion: finish)
   }
 
-  private static func outcome(of call: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome {
+  private static func runProgram(of call: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome {
     let timeoutMessage = "\(call.program) timed out after \(call.timeout.milliseconds / 1000)s"
     guard Machine.now() < deadline else { return .failed(reason: timeoutMessage) }
     do {
-      let run = try SubprocessRun(
+      let run = try SubprocessResult(
         ProcessSpecification(call.program, call.arguments),
         input: Bytes(call.input.text() + "\n"),
         timeout: deadline - Machine.now() + .milliseconds(1))

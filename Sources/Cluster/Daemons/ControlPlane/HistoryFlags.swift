@@ -31,20 +31,20 @@ public struct HistoryFlags {
     flags.declare("api-key", .text, help: "PEM private key for --api-cert")
   }
 
-  public func settings() throws(BadFlag) -> HistorySettings {
+  public func settings() throws(InvalidFlagError) -> HistorySettings {
     guard let retention = Duration(textWithDays: values.text("history-retention")),
       retention >= .zero
-    else { throw BadFlag("--history-retention: expected a duration such as 36h or 30d, or 0") }
+    else { throw InvalidFlagError("--history-retention: expected a duration such as 36h or 30d, or 0") }
     guard let size = Quantity(values.text("history-max-size"))?.value,
       (1 << 20...16 << 30).contains(size)
-    else { throw BadFlag("--history-max-size: expected a size between 1Mi and 16Gi") }
+    else { throw InvalidFlagError("--history-max-size: expected a size between 1Mi and 16Gi") }
     var settings = HistorySettings()
     (settings.retention, settings.bytesMax) = (retention, Int(size))
     return settings
   }
 
   /// Returns nil if the history is disabled.
-  func configuration() throws(BadFlag) -> HistoryConfiguration? {
+  func configuration() throws(InvalidFlagError) -> HistoryConfiguration? {
     let settings = try settings()
     guard let directory = values.givenText("history-dir"), settings.retention > .zero else {
       return nil
@@ -53,7 +53,7 @@ public struct HistoryFlags {
       let peers = try values.apiAccess(servers: "history-peers")
       return HistoryConfiguration(directory: directory, settings: settings, peers: peers)
     } catch {
-      throw error as? BadFlag ?? BadFlag("--api-cert: \(error)")
+      throw error as? InvalidFlagError ?? InvalidFlagError("--api-cert: \(error)")
     }
   }
 }

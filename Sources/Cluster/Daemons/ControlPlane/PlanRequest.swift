@@ -12,9 +12,9 @@ public import Registry
 import Schemas
 
 /// The input of `keelson plan`, which the command or an API server evaluates.
-public struct PlanRequest: Sendable {
+public struct ForecastRequest: Sendable {
   public var input = ManifestInput(files: [], namespace: "default", isNamespaceGiven: false)
-  public var mode = ManifestApply.Mode.clientSide
+  public var mode = ManifestApplyPlanner.Mode.clientSide
   public var fieldManager: String?
   /// The label selector of `--prune`, or empty.
   public var pruneSelector = ""
@@ -26,47 +26,47 @@ public struct PlanRequest: Sendable {
   public init() {}
 
   /// Evaluates the request for an administrator.
-  public func run(on access: ObjectAccess, scheduling: SchedulerConfiguration) async throws
+  public func evaluate(on access: DirectObjectClient, scheduling: SchedulerConfiguration) async throws
     -> JSONValue
   {
-    let all = try await access.list(Collection.registry.prefix, skipsUnreadable: true)
-    return try await run(on: access, all.objects, at: all.revision, scheduling) { _ in true }
+    let all = try await access.list(KeyCollection.registry.prefix, skipsUnreadable: true)
+    return try await evaluate(on: access, all.objects, at: all.revision, scheduling) { _ in true }
   }
 
   /// Evaluates the request on the given API objects. The result has only objects that the user may
   /// read, and reports the writes that the user may not perform.
-  func run(
-    on access: ObjectAccess, _ objects: [StoredObject], at revision: Int64,
+  func evaluate(
+    on access: DirectObjectClient, _ objects: [StoredObject], at revision: Int64,
     _ scheduling: SchedulerConfiguration, allows: (AccessAttributes) -> Bool
   ) async throws -> JSONValue {
     let (view, revision) = try await access.forecastView(of: objects, at: revision)
     let registry = try await access.clusterRegistry()
-    let apply = ManifestApply(registry: registry, mode: mode, fieldManager: fieldManager)
-    let reader = try await input.read { view }
+    let apply = ManifestApplyPlanner(registry: registry, mode: mode, fieldManager: fieldManager)
+    let reader = try await input.parseManifests { view }
     try ManifestFiles.throwIfAny(reader.problems)
-    let manifests = ManifestApply.ordered(reader.manifests)
+    let manifests = ManifestApplyPlanner.sortedInApplyOrder(reader.manifests)
     func mayList(_ key: ObjectKey) -> Bool {
       allows(AccessAttributes("list", key.kind, in: key.namespace))
     }
-    let pruned = try selector(pruneSelector).map {
+    let pruned = try parseLabelSelector(pruneSelector).map {
       view.prunedObjects(matching: $0, keeping: Set(manifests.map(\.key))).filter(mayList)
     }
-    var settings = Forecast.Settings(registry: registry)
+    var settings = ChangeForecast.Settings(registry: registry)
     settings.scheduling = scheduling
     settings.isValidImage = { (try? ImageReference($0)) != nil }
     let everything = AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*")))
     if !allows(everything) { settings.writesMax = Self.restrictedWritesMax }
-    let forecast = Forecast(
+    let forecast = ChangeForecast(
       of: manifests.map { .apply($0, by: apply) }
         + (deleted + (pruned ?? [])).map { .set($0, nil) },
-      in: view, at: revision, settings: settings, context: ObjectAccess.context(), allows: allows)
+      in: view, at: revision, settings: settings, context: DirectObjectClient.makePlanContext(), allows: allows)
     return forecast.json
   }
 }
 
 // MARK: - The request body
 
-extension PlanRequest {
+extension ForecastRequest {
   public var json: JSONValue {
     [
       "files": .array(input.files.map { .strings([$0.name, Base64.encode($0.text)]) }),
@@ -102,7 +102,7 @@ extension PlanRequest {
   }
 }
 
-extension ObjectAccess {
+extension DirectObjectClient {
   /// Adds the other keys that a forecast needs to the API objects. Revision 0 is the current one.
   fileprivate func forecastView(of objects: [StoredObject], at revision: Int64) async throws -> (
     view: ClusterView, revision: Int64
@@ -111,7 +111,7 @@ extension ObjectAccess {
     let nodes = Set(
       view.objects(.persistentVolume).compactMap { $0.meta.annotations["keelson.dev/node"] })
     let volumes = nodes.map { Bytes("/nodes/\($0)/desired/volumes/") }
-    for prefix in [Collection.allocations.prefix] + volumes {
+    for prefix in [KeyCollection.allocations.prefix] + volumes {
       let found = try await list(prefix, at: revision, skipsUnreadable: true)
       for object in found.objects { _ = view.put(object) }
       revision = found.revision
@@ -120,12 +120,12 @@ extension ObjectAccess {
   }
 }
 
-extension Forecast {
+extension ChangeForecast {
   fileprivate var json: JSONValue {
     let changes = changes.map { change -> JSONValue in
       var fields: [FieldChange] = []
       if let old = change.old, let new = change.new {
-        fields = FieldChange.declared(from: old, to: new)
+        fields = FieldChange.declaredChanges(from: old, to: new)
       }
       return [
         "object": .string(change.key.reference), "namespace": .string(change.key.namespace),

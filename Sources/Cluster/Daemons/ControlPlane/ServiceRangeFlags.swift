@@ -11,11 +11,11 @@ enum ServiceRangeFlags {
         + "append a comma and an IPv6 range")
   }
 
-  static func ranges(_ values: FlagValues) throws(BadFlag) -> ServiceRanges {
-    let flagRanges = try values.ranges("service-cidr", freeBitsMin: 4)
+  static func ranges(_ values: FlagValues) throws(InvalidFlagError) -> ServiceRanges {
+    let flagRanges = try values.ipRanges("service-cidr", freeBitsMin: 4)
     var ranges = ServiceRanges()
     guard flagRanges.first == ranges.ipv4 else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--service-cidr: the IPv4 Service range cannot be changed; use \(ranges.ipv4) or, for "
           + "dual-stack, a value such as \(ranges.ipv4),fd00:10:96::/112")
     }

@@ -11,7 +11,7 @@ enum SigningFlags {
   private static let tokenKey = "service-account-private-key-file"
 
   /// Returns the prefix of a signer's certificate and key flags.
-  private static func prefix(of signer: SigningRequest.Signer) -> String {
+  private static func flagPrefix(of signer: SigningRequest.Signer) -> String {
     switch signer {
     case .client: "\(general)-kube-apiserver-client"
     case .nodeClient: "\(general)-kubelet-client"
@@ -21,7 +21,7 @@ enum SigningFlags {
 
   static func declare(in flags: inout FlagSet) {
     let perSigner = SigningRequest.Signer.allCases.map {
-      (prefix(of: $0), "the signer \($0.rawValue)")
+      (flagPrefix(of: $0), "the signer \($0.rawValue)")
     }
     for (prefix, signer) in [
       (general, "any signer whose own --cluster-signing-*-cert-file flag is not set")
@@ -39,67 +39,67 @@ enum SigningFlags {
       help: "PEM private key used to sign the tokens in service account token Secrets")
   }
 
-  static func tokenSigner(_ values: FlagValues) throws(BadFlag) -> TokenSecrets.Sign? {
+  static func tokenSigner(_ values: FlagValues) throws(InvalidFlagError) -> TokenSecretReconciler.Sign? {
     guard !values.text(tokenKey).isEmpty else { return nil }
-    let signer = try read(tokenKey, values) { try TokenSigner(PrivateKey(pem: $0)) }
+    let signer = try parseFile(tokenKey, values) { try TokenSigner(PrivateKey(pem: $0)) }
     // On failure this returns nil, which the reconciler reports.
-    return { try? signer.token(claims: $0) }
+    return { try? signer.signToken(claims: $0) }
   }
 
-  static func signers(_ values: FlagValues) throws(BadFlag) -> CertificateSigners {
+  static func signers(_ values: FlagValues) throws(InvalidFlagError) -> CertificateSigners {
     var signers = CertificateSigners()
     signers.validityMax = values.duration("\(general)-duration")
     guard signers.validityMax > .zero else {
-      throw BadFlag("--\(general)-duration must be greater than 0s")
+      throw InvalidFlagError("--\(general)-duration must be greater than 0s")
     }
     let fallback = try loadCA(general, values)
     for signer in SigningRequest.Signer.allCases {
-      guard let signingCA = try loadCA(prefix(of: signer), values) ?? fallback else { continue }
+      guard let signingCA = try loadCA(flagPrefix(of: signer), values) ?? fallback else { continue }
       signers.sign[signer] = { signingCA.sign($0) }
     }
     return signers
   }
 
-  private static func loadCA(_ prefix: String, _ values: FlagValues) throws(BadFlag)
+  private static func loadCA(_ prefix: String, _ values: FlagValues) throws(InvalidFlagError)
     -> CertificateAuthority?
   {
     let (certificate, key) = ("\(prefix)-cert-file", "\(prefix)-key-file")
     guard values.text(certificate).isEmpty == values.text(key).isEmpty else {
-      throw BadFlag("--\(certificate) and --\(key) must be set together")
+      throw InvalidFlagError("--\(certificate) and --\(key) must be set together")
     }
     guard !values.text(key).isEmpty else { return nil }
     let loadCA = CertificateAuthority(
-      certificate: try read(certificate, values, Certificate.init(pem:)),
-      key: try read(key, values) { try PrivateKey(pem: $0) })
+      certificate: try parseFile(certificate, values, Certificate.init(pem:)),
+      key: try parseFile(key, values) { try PrivateKey(pem: $0) })
     guard loadCA.canSign else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--\(certificate): expected a CA certificate that matches the private key in --\(key)")
     }
     // The store treats a certificate's O as a role, so a user in the group `root` would get full
     // access.
     if !values.text("cert").isEmpty,
-      loadCA.hasSigned(try read("cert", values, Certificate.init(pem:)))
+      loadCA.hasSigned(try parseFile("cert", values, Certificate.init(pem:)))
     {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--\(certificate): this CA also signed the etcd client certificate (--cert), so any "
           + "certificate that it issues could grant access to the store (etcd); use a separate CA")
     }
     return loadCA
   }
 
-  private static func read<Value>(
+  private static func parseFile<Value>(
     _ flag: String, _ values: FlagValues, _ parse: (Bytes) throws -> Value
-  ) throws(BadFlag) -> Value {
+  ) throws(InvalidFlagError) -> Value {
     do {
       return try parse(Files.read(values.text(flag)))
     } catch {
-      throw BadFlag("--\(flag): \(values.text(flag)): \(error)")
+      throw InvalidFlagError("--\(flag): \(values.text(flag)): \(error)")
     }
   }
 }
 
 extension CertificateAuthority {
-  fileprivate func sign(_ request: CertificateSigners.Template) -> Result<
+  fileprivate func sign(_ request: CertificateSigners.CertificateTemplate) -> Result<
     Bytes, CertificateSigners.SigningError
   > {
     var grant = IssueOptions(

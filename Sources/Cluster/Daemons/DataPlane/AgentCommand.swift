@@ -33,12 +33,12 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     try Machine.raiseOpenFilesLimit()
     var configuration = try AgentFlags(values: values).configuration()
     let directory = NodeDirectory(configuration.directory)
-    configuration.runtime = try values.runtime() ?? directory.runtime()
+    configuration.runtime = try values.runtime() ?? directory.readRuntimeClass()
     let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
     // Save the runtime only now that the directory's lock is held.
     try directory.saveRuntime(configuration.runtime)
-    onChildSignal = agent.childrenChanged
+    onChildSignal = agent.handleChildSignal
     shutdown.stop = agent.stop
     try agent.start()
     loop.run()
@@ -49,7 +49,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
 /// Runs the hollow nodes `hollow-1` ... `hollow-<N>`, each with its own random seed.
 private func runHollowAgents(_ values: FlagValues) -> Int32 {
   let prefix = values.text("node-prefix")
-  guard NodeKeys.isValidName(prefix + "1") else {
+  guard NodeStoreKeys.isValidNodeName(prefix + "1") else {
     printError(
       "--node-prefix: expected a prefix such as hollow- (lowercase letters, digits, '-' and '.')")
     return 2

@@ -46,7 +46,7 @@ public struct AgentFlags {
       "address", .text, default: "127.0.0.1",
       help: "IP address to listen on and to report as the node's InternalIP; for dual-stack, "
         + "append a comma and an IPv6 address")
-    declarePort(in: &flags)
+    declarePortFlags(in: &flags)
     flags.declare(
       "restart-backoff", .duration, default: "10s",
       help: "initial back-off delay for a container that keeps failing; doubles up to 5m")
@@ -59,15 +59,15 @@ public struct AgentFlags {
       help: "how long the data of a deleted local volume can be recovered; 0 removes it at once")
     EvictionFlags.declare(in: &flags)
     NodeFlags.declare(in: &flags)
-    declareAPIServers(in: &flags)
-    declareContainers(in: &flags)
-    declareCredentialProviders(in: &flags)
-    declareContainerLogs(in: &flags)
-    declareNetwork(in: &flags)
+    declareAPIServerFlags(in: &flags)
+    declareContainerFlags(in: &flags)
+    declareCredentialProviderFlags(in: &flags)
+    declareContainerLogFlags(in: &flags)
+    declareNetworkFlags(in: &flags)
     return flags
   }
 
-  private static func declareAPIServers(in flags: inout FlagSet) {
+  private static func declareAPIServerFlags(in flags: inout FlagSet) {
     flags.declare(
       "api-servers", .repeated,
       help: "comma-separated HOST:PORT addresses of API servers; required for service account "
@@ -83,7 +83,7 @@ public struct AgentFlags {
     flags.declare("api-key", .text, help: "PEM private key for --api-cert")
   }
 
-  private static func declareContainers(in flags: inout FlagSet) {
+  private static func declareContainerFlags(in flags: inout FlagSet) {
     flags.declare(
       "runtime", .text,
       help: "runtime for pods that have no RuntimeClass: \"containers\" or \"process\"; "
@@ -105,7 +105,7 @@ public struct AgentFlags {
         + "<dir>/registries.yaml)")
   }
 
-  private static func declareNetwork(in flags: inout FlagSet) {
+  private static func declareNetworkFlags(in flags: inout FlagSet) {
     let network = NetworkSettings()
     flags.declare(
       "pull-network", .text,
@@ -157,26 +157,26 @@ public struct AgentFlags {
   /// Returns the configuration, except for its runtime. It may start a thread.
   func configuration() throws -> AgentConfiguration {
     let node = values.text("node")
-    guard NodeKeys.isValidName(node) else {
-      throw BadFlag(
+    guard NodeStoreKeys.isValidNodeName(node) else {
+      throw InvalidFlagError(
         "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
           + "'-' and '.')")
     }
-    let directory = try path("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).node(node)
+    let directory = try resolvedPath("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).nodePath(node)
     var configuration = AgentConfiguration(
       node: node, directory: try resolvedDirectory(directory),
       address: address, backoff: try backoff(),
       executable: try Machine.executablePath())
-    if let directory = try path("image-dir") { configuration.imageDirectory = directory }
-    if let file = try path("registries") { configuration.registriesFile = file }
+    if let directory = try resolvedPath("image-dir") { configuration.imageDirectory = directory }
+    if let file = try resolvedPath("registries") { configuration.registriesFile = file }
     configuration.manifestDirectory =
-      try path("pod-manifest-path") ?? configuration.directory + "/manifests"
+      try resolvedPath("pod-manifest-path") ?? configuration.directory + "/manifests"
     configuration.credentialProviders = try credentialProviders()
     configuration.podLogsDirectory = try podLogsDirectory()
     configuration.logRotation = try logRotation()
-    configuration.pullNetwork = try path("pull-network")
+    configuration.pullNetwork = try resolvedPath("pull-network")
     configuration.allowsHostProcesses = try values.isOn("host-processes")
-    configuration.network = try network()
+    configuration.network = try networkSettings()
     configuration.eviction = try eviction()
     configuration.deletedVolumeRetention = values.duration("deleted-volume-retention")
     try NodeFlags(values: values).apply(to: &configuration)
@@ -184,27 +184,27 @@ public struct AgentFlags {
     configuration.isAPIServerOptional = values.boolean("api-server-optional")
     configuration.agentPort = try agentPort()
     configuration.apiServers = try values.apiAccess(servers: "api-servers").map {
-      APIServers($0.endpoints, settings: $0.settings)
+      APIServerConnectionSettings($0.endpoints, settings: $0.settings)
     }
     return configuration
   }
 
-  public func backoff() throws(BadFlag) -> RestartBackoff {
+  public func backoff() throws(InvalidFlagError) -> RestartBackoff {
     let base = values.duration("restart-backoff")
     guard base >= .zero, base <= .seconds(300) else {
-      throw BadFlag("--restart-backoff: must be between 0s and 5m")
+      throw InvalidFlagError("--restart-backoff: must be between 0s and 5m")
     }
     return RestartBackoff(base: base)
   }
 
-  public func eviction() throws(BadFlag) -> EvictionSettings {
+  public func eviction() throws(InvalidFlagError) -> EvictionSettings {
     try EvictionFlags(values: values).settings()
   }
 
-  public func leaseSeconds() throws(BadFlag) -> Int64 {
+  public func leaseSeconds() throws(InvalidFlagError) -> Int64 {
     let seconds = values.duration("node-lease-duration").components.seconds
     guard (2...3600).contains(seconds) else {
-      throw BadFlag("--node-lease-duration: must be between 2s and 1h")
+      throw InvalidFlagError("--node-lease-duration: must be between 2s and 1h")
     }
     return seconds
   }
@@ -212,66 +212,66 @@ public struct AgentFlags {
   /// The node's first address, on which the kubelet API listens.
   var address: String { values.addresses("address")?[0].description ?? values.text("address") }
 
-  private func ranges() throws(BadFlag) -> NetworkSettings {
-    let pods = try values.dualRanges("pod-cidr", freeBitsMin: 2)
-    let cluster = try values.dualRanges("cluster-cidr", freeBitsMin: 2)
-    let services = try values.dualRanges("service-cidr", freeBitsMin: 2)
+  private func networkRangeSettings() throws(InvalidFlagError) -> NetworkSettings {
+    let pods = try values.dualStackRanges("pod-cidr", freeBitsMin: 2)
+    let cluster = try values.dualStackRanges("cluster-cidr", freeBitsMin: 2)
+    let services = try values.dualStackRanges("service-cidr", freeBitsMin: 2)
     var network = NetworkSettings()
     (network.podRange, network.clusterRange, network.serviceRange) = (
       pods.v4, cluster.v4, services.v4
     )
     if let pods = pods.v6, let cluster = cluster.v6, let services = services.v6 {
-      network.ipv6 = FamilyNetwork(
+      network.ipv6 = IPFamilyNetwork(
         podRange: pods, clusterRange: cluster, serviceRange: services,
         nodeAddress: values.addresses("address")?.first(of: .v6))
     } else if pods.v6 != nil || cluster.v6 != nil || services.v6 != nil {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--pod-cidr, --cluster-cidr and --service-cidr must use the same IP families; "
           + "add an IPv6 range to all three flags or to none")
     }
     return network
   }
 
-  public func network() throws -> NetworkSettings {
-    var network = try ranges()
-    network.unmasqueradedRanges = try values.list("non-masquerade-cidr").map {
+  public func networkSettings() throws -> NetworkSettings {
+    var network = try networkRangeSettings()
+    network.unmasqueradedRanges = try values.listValue("non-masquerade-cidr").map {
       guard let range = IPRange($0) else {
-        throw BadFlag("--non-masquerade-cidr: expected CIDR ranges, such as 192.0.2.0/24")
+        throw InvalidFlagError("--non-masquerade-cidr: expected CIDR ranges, such as 192.0.2.0/24")
       }
       return range
     }
     network.nodeAddress = IPv4Address(address)
     guard let overlay = OverlayMode(rawValue: values.text("overlay")) else {
-      throw BadFlag("--overlay: expected none, vxlan, ipip or wireguard")
+      throw InvalidFlagError("--overlay: expected none, vxlan, ipip or wireguard")
     }
     network.overlay = overlay
     network.enforcesPolicies = try values.enforcesPolicies()
-    network.cniConfigurationDirectory = try path("cni-conf-dir")
-    network.cniProgramDirectories = try values.list("cni-bin-dir").map(absolutePath)
-    network.clusterDNS = values.list("cluster-dns")
+    network.cniConfigurationDirectory = try resolvedPath("cni-conf-dir")
+    network.cniProgramDirectories = try values.listValue("cni-bin-dir").map(absolutePath)
+    network.clusterDNS = values.listValue("cluster-dns")
     guard network.clusterDNS.allSatisfy({ SocketHost($0) != nil }) else {
-      throw BadFlag("--cluster-dns: expected IP addresses, such as 10.96.0.10")
+      throw InvalidFlagError("--cluster-dns: expected IP addresses, such as 10.96.0.10")
     }
     network.clusterDomain = values.text("cluster-domain")
-    if values.isGiven("resolv-conf") { network.resolverFile = try path("resolv-conf") ?? "" }
-    network.allowedUnsafeSysctls = values.list("allowed-unsafe-sysctls")
+    if values.isGiven("resolv-conf") { network.resolverFile = try resolvedPath("resolv-conf") ?? "" }
+    network.allowedUnsafeSysctls = values.listValue("allowed-unsafe-sysctls")
     return network
   }
 
   /// Returns a flag's path as an absolute path, because supervisors and plugins have other working
   /// directories.
-  private func path(_ name: String) throws(Errno) -> String? {
+  private func resolvedPath(_ name: String) throws(Errno) -> String? {
     values.text(name).isEmpty ? nil : try absolutePath(values.text(name))
   }
 }
 
 extension FlagValues {
-  public func enforcesPolicies() throws(BadFlag) -> Bool { try isOn("policy") }
+  public func enforcesPolicies() throws(InvalidFlagError) -> Bool { try isOn("policy") }
 
   /// Reads a flag whose value is `on` or `off`.
-  public func isOn(_ name: String) throws(BadFlag) -> Bool {
+  public func isOn(_ name: String) throws(InvalidFlagError) -> Bool {
     guard let isOn = ["on": true, "off": false][text(name)] else {
-      throw BadFlag("--\(name): expected on or off")
+      throw InvalidFlagError("--\(name): expected on or off")
     }
     return isOn
   }

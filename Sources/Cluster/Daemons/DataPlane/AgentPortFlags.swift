@@ -12,7 +12,7 @@ extension AgentFlags {
   private static let allowedTTL = "authorization-webhook-cache-authorized-ttl"
   private static let deniedTTL = "authorization-webhook-cache-unauthorized-ttl"
 
-  static func declarePort(in flags: inout FlagSet) {
+  static func declarePortFlags(in flags: inout FlagSet) {
     flags.declare(
       "port", .integer, default: "10250",
       help: "HTTPS port of the kubelet API, which serves logs, exec and metrics; 0 selects a free "
@@ -38,14 +38,14 @@ extension AgentFlags {
     let files = ["tls-cert-file", "tls-private-key-file", "client-ca-file"].map { values.text($0) }
     if files.allSatisfy(\.isEmpty) { return nil }
     guard !files.contains(where: \.isEmpty) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--tls-cert-file, --tls-private-key-file and --client-ca-file must be set together")
     }
     guard let host = SocketHost(address) else {
-      throw BadFlag("--address: expected an IP address of this host, such as 192.0.2.10")
+      throw InvalidFlagError("--address: expected an IP address of this host, such as 192.0.2.10")
     }
     guard let port = UInt16(exactly: values.integer("port")) else {
-      throw BadFlag("--port: must be between 0 and 65535")
+      throw InvalidFlagError("--port: must be between 0 and 65535")
     }
     let settings = TLSSettings(
       role: .server,
@@ -56,23 +56,23 @@ extension AgentFlags {
       tls: try TLSContext(settings.restricted(by: values.tlsPolicy())),
       apiServerNames: [Self.apiServerName])
     configuration.allowsOtherPort = !values.isGiven("port")
-    configuration.cacheLifetimes.authenticated = try lifetime(Self.tokenTTL)
-    configuration.cacheLifetimes.allowed = try lifetime(Self.allowedTTL)
-    configuration.cacheLifetimes.denied = try lifetime(Self.deniedTTL)
+    configuration.cacheLifetimes.authenticated = try boundedDuration(Self.tokenTTL)
+    configuration.cacheLifetimes.allowed = try boundedDuration(Self.allowedTTL)
+    configuration.cacheLifetimes.denied = try boundedDuration(Self.deniedTTL)
     configuration.kubeletConfiguration = kubeletConfiguration
     return configuration
   }
 
-  private func lifetime(_ flag: String) throws(BadFlag) -> Duration {
+  private func boundedDuration(_ flag: String) throws(InvalidFlagError) -> Duration {
     guard (.zero ... .seconds(86_400)).contains(values.duration(flag)) else {
-      throw BadFlag("--\(flag): must be between 0s and 24h")
+      throw InvalidFlagError("--\(flag): must be between 0s and 24h")
     }
     return values.duration(flag)
   }
 
   /// The settings that have an equivalent in kubelet.config.k8s.io/v1beta1.
   private var kubeletConfiguration: JSONObject {
-    func duration(_ flag: String) -> JSONValue {
+    func durationJSON(_ flag: String) -> JSONValue {
       let milliseconds = values.duration(flag).milliseconds
       return .string(milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms")
     }
@@ -82,20 +82,20 @@ extension AgentFlags {
     object["address"] = .string(address)
     object["authentication"] = [
       "x509": ["clientCAFile": .string(values.text("client-ca-file"))],
-      "webhook": ["enabled": true, "cacheTTL": duration(Self.tokenTTL)],
+      "webhook": ["enabled": true, "cacheTTL": durationJSON(Self.tokenTTL)],
       "anonymous": ["enabled": false],
     ]
     object["authorization"] = [
       "mode": "Webhook",
       "webhook": [
-        "cacheAuthorizedTTL": duration(Self.allowedTTL),
-        "cacheUnauthorizedTTL": duration(Self.deniedTTL),
+        "cacheAuthorizedTTL": durationJSON(Self.allowedTTL),
+        "cacheUnauthorizedTTL": durationJSON(Self.deniedTTL),
       ],
     ]
     object["cgroupDriver"] = "cgroupfs"
     object["enableSystemLogHandler"] = true
-    object["evictionPressureTransitionPeriod"] = duration("eviction-pressure-transition-period")
-    object["imageMinimumGCAge"] = duration("minimum-image-ttl-duration")
+    object["evictionPressureTransitionPeriod"] = durationJSON("eviction-pressure-transition-period")
+    object["imageMinimumGCAge"] = durationJSON("minimum-image-ttl-duration")
     let seconds = values.duration("node-lease-duration").components.seconds
     object["nodeLeaseDurationSeconds"] = .number(JSONNumber(seconds))
     for (field, flag) in Self.stringFields {
@@ -105,18 +105,18 @@ extension AgentFlags {
       object[field] = .number(JSONNumber(values.integer(flag)))
     }
     for (field, flag) in Self.listFields {
-      object[field] = .array(values.list(flag).map(JSONValue.string))
+      object[field] = .array(values.listValue(flag).map(JSONValue.string))
     }
     for (field, flag) in Self.evictionFields {
-      object[field] = Self.map(values.text(flag).split(byte: ",").map(String.init))
+      object[field] = Self.keyValueObject(values.text(flag).split(byte: ",").map(String.init))
     }
-    object["systemReserved"] = Self.map(values.list("system-reserved"))
-    object["kubeReserved"] = Self.map(values.list("kube-reserved"))
+    object["systemReserved"] = Self.keyValueObject(values.listValue("system-reserved"))
+    object["kubeReserved"] = Self.keyValueObject(values.listValue("kube-reserved"))
     return object
   }
 
   /// Converts items such as `cpu=1` and `memory.available<100Mi` to an object.
-  private static func map(_ items: [String]) -> JSONValue {
+  private static func keyValueObject(_ items: [String]) -> JSONValue {
     var map = JSONObject()
     for item in items {
       let pair = item.split(maxSplits: 1) { $0 == "=" || $0 == "<" }

@@ -20,23 +20,23 @@ public struct BGPFlags {
       help: "BGP autonomous system (AS) number of the nodes (default \(BGPSettings().asNumber))")
   }
 
-  public init(_ values: FlagValues) throws(BadFlag) {
+  public init(_ values: FlagValues) throws(InvalidFlagError) {
     if values.isGiven("bgp-as") {
-      asNumber = BGPSettings.asNumber(values.text("bgp-as"))
-      guard asNumber != nil else { throw BadFlag("--bgp-as: expected \(Self.asNumberRange)") }
+      asNumber = BGPSettings.parseASNumber(values.text("bgp-as"))
+      guard asNumber != nil else { throw InvalidFlagError("--bgp-as: expected \(Self.asNumberRange)") }
     }
     guard values.isGiven("bgp-peer") else { return }
     var peers: [BGPPeer] = []
-    for text in values.repeated("bgp-peer") where !text.isEmpty {
+    for text in values.repeatedValues("bgp-peer") where !text.isEmpty {
       guard let peer = BGPPeer(text) else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--bgp-peer: expected IP=AS, such as 192.0.2.1=65000, with \(Self.asNumberRange)")
       }
       guard !peers.contains(where: { $0.address == peer.address }) else {
-        throw BadFlag("--bgp-peer: \(peer.address) is specified more than once")
+        throw InvalidFlagError("--bgp-peer: \(peer.address) is specified more than once")
       }
       guard peers.count < BGPSettings.peersMax else {
-        throw BadFlag("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")
+        throw InvalidFlagError("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")
       }
       peers.append(peer)
     }

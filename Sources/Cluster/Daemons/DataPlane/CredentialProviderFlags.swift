@@ -6,7 +6,7 @@ extension AgentFlags {
   private static let providerConfig = "image-credential-provider-config"
   private static let providerDirectory = "image-credential-provider-bin-dir"
 
-  static func declareCredentialProviders(in flags: inout FlagSet) {
+  static func declareCredentialProviderFlags(in flags: inout FlagSet) {
     flags.declare(
       providerConfig, .text,
       help: "absolute path of a CredentialProviderConfig file, or of a directory of such files")
@@ -19,14 +19,14 @@ extension AgentFlags {
     let paths = [Self.providerConfig, Self.providerDirectory].map { values.text($0) }
     if paths.allSatisfy(\.isEmpty) { return nil }
     guard paths.allSatisfy({ $0.hasPrefix(bytes: "/") }) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--\(Self.providerConfig) and --\(Self.providerDirectory) must both be set to absolute "
           + "paths")
     }
     do {
       return try CredentialProviders(configuration: paths[0], binDirectory: paths[1])
     } catch {
-      throw BadFlag("--\(Self.providerConfig): \(error)")
+      throw InvalidFlagError("--\(Self.providerConfig): \(error)")
     }
   }
 }

@@ -11,15 +11,15 @@ extension Command {
     DNSFlags.declared
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runDaemon("dns") { try runNameServer(values) }
+      runDaemon("dns") { try runDNSServer(values) }
     }
   }
 }
 
-private func runNameServer(_ values: FlagValues) throws {
+private func runDNSServer(_ values: FlagValues) throws {
   let settings = try DNSFlags(values: values).settings()
   let address = try values.socketAddress("metrics-address")
-  let predecessor = try values.predecessor()
+  let predecessor = try values.predecessorPID()
   let logger = Logger("dns", minimum: try values.logLevel())
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
@@ -27,7 +27,7 @@ private func runNameServer(_ values: FlagValues) throws {
   let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
-  let feed = try NetworkFeed(values.networkOrigin(loop: loop), loop: loop, logger: logger) {
+  let feed = try NetworkFeed(values.networkFeedOrigin(loop: loop), loop: loop, logger: logger) {
     server.apply($0.changes)
   }
   if let predecessor {
@@ -35,12 +35,12 @@ private func runNameServer(_ values: FlagValues) throws {
     // has loaded them.
     loop.run { isStopping || server.hasListed }
     if isStopping { return }
-    try replace(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)
+    try takeOverProcess(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)
   } else {
     try server.listen(inheriting: nil)
-    Privileges.release()
+    Privileges.dropCapabilities()
   }
-  let port = try HealthPort.listening(
+  let port = try HealthServer.listening(
     on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
     notReadyReasons: { server.isReady ? [] : ["Services have not been loaded yet"] })
   logger.info(
@@ -55,7 +55,7 @@ private func runNameServer(_ values: FlagValues) throws {
 
 /// Starts `server` on the address of the process `pid`, and stops that process. Returns after it
 /// has exited, because it uses the metrics port until then.
-private func replace(
+private func takeOverProcess(
   _ pid: Int32, at address: SocketAddress, by server: DNSServer, loop: EventLoop
 ) throws {
   var hasExited = false
@@ -65,9 +65,9 @@ private func replace(
     defer { watcher.cancel() }
     try server.listen(inheriting: try process.listeningSocket(at: address, of: pid))
     try process.signal(.terminate)
-    Privileges.release()
+    Privileges.dropCapabilities()
     _ = loop.run(atMost: .seconds(10)) { hasExited }
   } catch let error as Errno {
-    throw BadFlag("--take-over: cannot replace the process \(pid): \(error)")
+    throw InvalidFlagError("--take-over: cannot replace the process \(pid): \(error)")
   }
 }

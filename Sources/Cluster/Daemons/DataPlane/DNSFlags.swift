@@ -72,74 +72,74 @@ struct DNSFlags {
     return flags
   }
 
-  func settings() throws(BadFlag) -> DNSSettings {
+  func settings() throws(InvalidFlagError) -> DNSSettings {
     // For agents, an empty domain means "no search list", and `up` passes their value on.
-    guard let domain = DomainName(text("cluster-domain") ?? NetworkSettings().clusterDomain) else {
-      throw BadFlag("--cluster-domain: expected a domain name, such as cluster.local")
+    guard let domain = DomainName(textIfNotEmpty("cluster-domain") ?? NetworkSettings().clusterDomain) else {
+      throw InvalidFlagError("--cluster-domain: expected a domain name, such as cluster.local")
     }
-    let services = try values.ranges("service-cidr", freeBitsMin: 4)
-    var settings = DNSSettings(address: try address(in: services[0]), domain: domain)
-    settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
-    settings.additionalClients = try additionalClients()
+    let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
+    var settings = DNSSettings(address: try listenAddress(in: services[0]), domain: domain)
+    settings.clusterRanges = try values.ipRanges("cluster-cidr", freeBitsMin: 2) + services
+    settings.additionalClients = try allowedClientRanges()
     settings.upstreams = try upstreams()
-    for stub in try StubDomain.all(values.list("stub-domain"), flag: "stub-domain") {
+    for stub in try StubDomain.parseAll(values.listValue("stub-domain"), flag: "stub-domain") {
       // Forwarding to this server's own address would create a loop.
       guard stub.server != SocketAddress(settings.address) else { continue }
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }
-    settings.upstreamNetwork = text("upstream-netns")
-    settings.directory = text("data-dir")
-    let links = values.repeated("agent-dir").map(ResolverLinks.init)
+    settings.upstreamNetwork = textIfNotEmpty("upstream-netns")
+    settings.directory = textIfNotEmpty("data-dir")
+    let links = values.repeatedValues("agent-dir").map(PodResolvConfLinks.init)
     settings.resolverDirectories = links.map(\.path)
     settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
     if let reports = settings.directory.map(DNSBudgetReports.init) {
-      settings.reportExcess = reports.add
+      settings.reportExcess = reports.addReport
     }
     return settings
   }
 
-  private func address(in services: IPRange) throws(BadFlag) -> IPEndpoint {
-    guard let text = text("listen") else {
+  private func listenAddress(in services: IPRange) throws(InvalidFlagError) -> IPEndpoint {
+    guard let text = textIfNotEmpty("listen") else {
       return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
     // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
-    guard let address = Self.server(text), case .v4(let bits) = address.host, bits != 0 else {
-      throw BadFlag(
+    guard let address = Self.parseServerAddress(text), case .v4(let bits) = address.host, bits != 0 else {
+      throw InvalidFlagError(
         "--listen: expected an IPv4 address and a port, such as 10.96.0.10:53; "
           + "0.0.0.0 is not allowed")
     }
     return address.endpoint
   }
 
-  private func additionalClients() throws(BadFlag) -> [IPRange] {
-    let allowed = values.list("allow").compactMap { IPRange($0) }
-    guard allowed.count == values.list("allow").count else {
-      throw BadFlag("--allow: expected CIDR ranges, such as 192.0.2.0/24")
+  private func allowedClientRanges() throws(InvalidFlagError) -> [IPRange] {
+    let allowed = values.listValue("allow").compactMap { IPRange($0) }
+    guard allowed.count == values.listValue("allow").count else {
+      throw InvalidFlagError("--allow: expected CIDR ranges, such as 192.0.2.0/24")
     }
-    guard text("node-ip") != nil else { return allowed }
+    guard textIfNotEmpty("node-ip") != nil else { return allowed }
     guard let addresses = values.addresses("node-ip") else {
-      throw BadFlag("--node-ip: expected an IPv4 address, such as 192.0.2.10")
+      throw InvalidFlagError("--node-ip: expected an IPv4 address, such as 192.0.2.10")
     }
     return allowed + addresses.map(IPRange.init(only:))
   }
 
-  private func upstreams() throws(BadFlag) -> DNSSettings.Upstreams {
-    let forwarders = values.list("forward")
-    if forwarders.isEmpty, let path = text("resolv-conf") { return .resolvConf(path: path) }
-    let servers = forwarders.compactMap(Self.server)
+  private func upstreams() throws(InvalidFlagError) -> DNSSettings.UpstreamSource {
+    let forwarders = values.listValue("forward")
+    if forwarders.isEmpty, let path = textIfNotEmpty("resolv-conf") { return .resolvConf(path: path) }
+    let servers = forwarders.compactMap(Self.parseServerAddress)
     guard servers.count == forwarders.count else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--forward: expected IP addresses with optional ports, such as 192.0.2.53 or "
           + "[2001:db8::53]:5353")
     }
     return .fixed(servers)
   }
 
-  private func text(_ name: String) -> String? {
+  private func textIfNotEmpty(_ name: String) -> String? {
     values.text(name).isEmpty ? nil : values.text(name)
   }
 
-  static func server(_ text: String) -> SocketAddress? {
+  static func parseServerAddress(_ text: String) -> SocketAddress? {
     let address = SocketHost(text).map { SocketAddress($0, port: 53) } ?? SocketAddress(flag: text)
     return address?.port == 0 ? nil : address
   }

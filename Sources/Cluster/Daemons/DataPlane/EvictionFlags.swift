@@ -43,19 +43,19 @@ struct EvictionFlags {
         + "recovers")
   }
 
-  func settings() throws(BadFlag) -> EvictionSettings {
+  func settings() throws(InvalidFlagError) -> EvictionSettings {
     let amounts = "100Mi, 5% or 5%:1Gi (5% of capacity, up to 1Gi)"
     var settings = EvictionSettings()
-    settings.hard = try table("eviction-hard", "<", like: amounts, Threshold.init)
-    settings.soft = try table("eviction-soft", "<", like: amounts, Threshold.init)
-    settings.minimumReclaim = try table(
-      "eviction-minimum-reclaim", "=", like: amounts, Threshold.init)
-    settings.softPeriods = try table("eviction-soft-grace-period", "=", like: "1m30s") {
+    settings.hard = try parseSignalValues("eviction-hard", "<", like: amounts, EvictionThreshold.init)
+    settings.soft = try parseSignalValues("eviction-soft", "<", like: amounts, EvictionThreshold.init)
+    settings.minimumReclaim = try parseSignalValues(
+      "eviction-minimum-reclaim", "=", like: amounts, EvictionThreshold.init)
+    settings.softPeriods = try parseSignalValues("eviction-soft-grace-period", "=", like: "1m30s") {
       Duration(goText: $0).flatMap { $0 < .zero ? nil : $0 }
     }
     for signal in PressureSignal.allCases
     where settings.soft[signal] != nil && settings.softPeriods[signal] == nil {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--eviction-soft: the threshold for \(signal.rawValue) has no grace period; "
           + "set one, such as --eviction-soft-grace-period \(signal.rawValue)=1m30s")
     }
@@ -67,21 +67,21 @@ struct EvictionFlags {
     return settings
   }
 
-  private func table<Value>(
+  private func parseSignalValues<Value>(
     _ flag: String, _ separator: Character, like examples: String, _ read: (String) -> Value?
-  ) throws(BadFlag) -> [PressureSignal: Value] {
+  ) throws(InvalidFlagError) -> [PressureSignal: Value] {
     var table: [PressureSignal: Value] = [:]
     for entry in values.text(flag).filter({ $0 != " " }).split(byte: ",") {
       let parts = entry.split(separator: separator).map(String.init)
       guard parts.count == 2, let value = read(parts[1]) else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--\(flag): invalid entry \"\(entry)\": expected SIGNAL\(separator)VALUE; "
             + "example signal: memory.available; example values: \(examples)"
         )
       }
       guard let signal = PressureSignal(rawValue: parts[0]) else {
         let known = PressureSignal.allCases.map(\.rawValue).joined(separator: ", ")
-        throw BadFlag(
+        throw InvalidFlagError(
           "--\(flag): unknown eviction signal \"\(parts[0])\": expected one of \(known)")
       }
       table[signal] = value

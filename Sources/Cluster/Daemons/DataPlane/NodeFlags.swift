@@ -28,7 +28,7 @@ struct NodeFlags {
       help: "maximum number of processes and threads in each pod, or a percentage of the host's "
         + "PIDs; -1 for no limit")
     flags.declare(
-      "max-pods", .integer, default: "\(NodeResources().podsMax)",
+      "max-pods", .integer, default: "\(NodeResourceSettings().podsMax)",
       help: "maximum number of pods on this node")
     flags.declare(
       "node-labels", .repeated,
@@ -59,72 +59,72 @@ struct NodeFlags {
         + "or crun if runc is not installed)")
   }
 
-  func apply(to configuration: inout AgentConfiguration) throws(BadFlag) {
+  func apply(to configuration: inout AgentConfiguration) throws(InvalidFlagError) {
     configuration.resources = try resources()
     configuration.registration.labels = try labels()
     configuration.registration.taints = try taints()
     configuration.registration.externalAddresses = try externalAddresses()
-    configuration.imageCollection = try imageCollection()
+    configuration.imageCollection = try imageGCPolicy()
     configuration.runtimeHandlers = try runtimeHandlers()
   }
 
-  private func resources() throws(BadFlag) -> NodeResources {
-    var resources = NodeResources()
+  private func resources() throws(InvalidFlagError) -> NodeResourceSettings {
+    var resources = NodeResourceSettings()
     for flag in ["system-reserved", "kube-reserved"] {
-      for (name, amount) in try pairs(flag, example: "cpu=500m,memory=1Gi") {
-        guard let resource = NodeResources.Resource(rawValue: name) else {
-          throw BadFlag(
+      for (name, amount) in try keyValuePairs(flag, example: "cpu=500m,memory=1Gi") {
+        guard let resource = NodeResourceSettings.Resource(rawValue: name) else {
+          throw InvalidFlagError(
             "--\(flag): cannot reserve \"\(name)\": expected cpu, memory, ephemeral-storage or pid")
         }
-        guard resources.reserve(resource, amount) else {
-          throw BadFlag(
+        guard resources.addReservation(resource, amount) else {
+          throw InvalidFlagError(
             "--\(flag): invalid amount \"\(amount)\" for \(name): expected a non-negative "
               + "quantity, such as cpu=500m, memory=1Gi or pid=1000")
         }
       }
     }
-    let isDisabled = values.isGiven("system-reserved") && values.list("system-reserved").isEmpty
-    if !isDisabled, !resources.reserves(.memory) {
-      _ = resources.reserve(.memory, Self.memoryDefault)
+    let isDisabled = values.isGiven("system-reserved") && values.listValue("system-reserved").isEmpty
+    if !isDisabled, !resources.hasReservation(.memory) {
+      _ = resources.addReservation(.memory, Self.memoryDefault)
     }
     let pids = values.text("pod-max-pids")
     if pids != "-1", pids != "0" {
-      guard let limit = Threshold(pids) else {
-        throw BadFlag("--pod-max-pids: expected a number such as 4096, a percentage, or -1")
+      guard let limit = EvictionThreshold(pids) else {
+        throw InvalidFlagError("--pod-max-pids: expected a number such as 4096, a percentage, or -1")
       }
       resources.podPIDsMax = limit
       resources.requiresPIDLimits = values.isGiven("pod-max-pids")
     }
-    if resources.reserves(.pid) { resources.requiresPIDLimits = true }
+    if resources.hasReservation(.pid) { resources.requiresPIDLimits = true }
     resources.podsMax = values.integer("max-pods")
     guard (1...Int64(Int32.max)).contains(resources.podsMax) else {
-      throw BadFlag("--max-pods: must be between 1 and \(Int32.max)")
+      throw InvalidFlagError("--max-pods: must be between 1 and \(Int32.max)")
     }
     return resources
   }
 
   /// Returns nil if the flag is not set, and an empty list for `none`.
-  private func externalAddresses() throws(BadFlag) -> [IPAddress]? {
-    let texts = values.list("node-external-ip")
+  private func externalAddresses() throws(InvalidFlagError) -> [IPAddress]? {
+    let texts = values.listValue("node-external-ip")
     guard !texts.isEmpty else { return nil }
-    return try texts.filter { $0 != "none" }.map { text throws(BadFlag) in
+    return try texts.filter { $0 != "none" }.map { text throws(InvalidFlagError) in
       guard let address = IPAddress(text), address.isUnicast else {
-        throw BadFlag("--node-external-ip: \"\(text)\" is not a unicast IP address")
+        throw InvalidFlagError("--node-external-ip: \"\(text)\" is not a unicast IP address")
       }
       return address
     }
   }
 
-  private func labels() throws(BadFlag) -> [String: String] {
+  private func labels() throws(InvalidFlagError) -> [String: String] {
     var labels: [String: String] = [:]
-    for (key, value) in try pairs("node-labels", example: "disk=ssd") {
-      guard LabelSyntax.isQualifiedName(key), LabelSyntax.isValue(value) else {
-        throw BadFlag(
+    for (key, value) in try keyValuePairs("node-labels", example: "disk=ssd") {
+      guard LabelSyntax.isQualifiedName(key), LabelSyntax.isValidValue(value) else {
+        throw InvalidFlagError(
           "--node-labels: invalid label \"\(key)=\(value)\": names and values can have up to 63 "
             + "letters, digits, '-', '_' and '.', and must start and end with a letter or digit")
       }
-      guard !NodeLabels.isRestricted(key) else {
-        throw BadFlag(
+      guard !NodeLabelRestrictions.isRestricted(key) else {
+        throw InvalidFlagError(
           "--node-labels: a node is not allowed to set the label \(key); use the prefix "
             + "node.kubernetes.io/ or your own domain, or set the label with 'kubectl label node'")
       }
@@ -133,62 +133,62 @@ struct NodeFlags {
     return labels
   }
 
-  private func taints() throws(BadFlag) -> [Taint] {
+  private func taints() throws(InvalidFlagError) -> [Taint] {
     var taints: [Taint] = []
-    for entry in values.list("register-with-taints") {
+    for entry in values.listValue("register-with-taints") {
       let parts = entry.split(atLast: ":")
       let pair = parts?.before.split(atFirst: "=")
       let (key, value) = (String(pair?.before ?? parts?.before ?? ""), String(pair?.after ?? ""))
       guard let effect = Taint.Effect(rawValue: String(parts?.after ?? "")),
-        LabelSyntax.isQualifiedName(key), LabelSyntax.isValue(value)
+        LabelSyntax.isQualifiedName(key), LabelSyntax.isValidValue(value)
       else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--register-with-taints: invalid taint \"\(entry)\": expected KEY=VALUE:EFFECT or "
             + "KEY:EFFECT, where EFFECT is NoSchedule, PreferNoSchedule or NoExecute")
       }
       guard !taints.contains(where: { $0.key == key && $0.effect == effect }) else {
-        throw BadFlag("--register-with-taints: \(key):\(effect.rawValue) is listed more than once")
+        throw InvalidFlagError("--register-with-taints: \(key):\(effect.rawValue) is listed more than once")
       }
       taints.append(Taint(key: key, value: value, effect: effect))
     }
     return taints
   }
 
-  private func imageCollection() throws(BadFlag) -> ImageCollectionPolicy {
+  private func imageGCPolicy() throws(InvalidFlagError) -> ImageCollectionPolicy {
     var policy = ImageCollectionPolicy()
     policy.highPercent = values.integer("image-gc-high-threshold")
     policy.lowPercent = values.integer("image-gc-low-threshold")
     policy.idleTimeMin = values.duration("minimum-image-ttl-duration")
     guard (0...100).contains(policy.highPercent) else {
-      throw BadFlag("--image-gc-high-threshold: must be between 0 and 100")
+      throw InvalidFlagError("--image-gc-high-threshold: must be between 0 and 100")
     }
     guard (0..<policy.highPercent).contains(policy.lowPercent) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--image-gc-low-threshold: must be at least 0 and less than --image-gc-high-threshold "
           + "(\(policy.highPercent))")
     }
     guard policy.idleTimeMin >= .zero else {
-      throw BadFlag("--minimum-image-ttl-duration: must not be negative")
+      throw InvalidFlagError("--minimum-image-ttl-duration: must not be negative")
     }
     return policy
   }
 
-  private func runtimeHandlers() throws(BadFlag) -> RuntimeHandlers {
+  private func runtimeHandlers() throws(InvalidFlagError) -> RuntimeHandlers {
     var handlers = RuntimeHandlers.wellKnown
-    for (name, path) in try pairs("runtime-handler", example: "youki=/usr/local/bin/youki") {
+    for (name, path) in try keyValuePairs("runtime-handler", example: "youki=/usr/local/bin/youki") {
       guard NameSyntax.isDNSLabel(name[...].utf8), name != RuntimeClass.process.rawValue else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--runtime-handler: invalid name \"\(name)\": use lowercase letters, digits and '-'; "
             + "the name \"process\" is reserved")
       }
       guard path.hasPrefix(bytes: "/") else {
-        throw BadFlag("--runtime-handler: the program of \(name) must be an absolute path")
+        throw InvalidFlagError("--runtime-handler: the program of \(name) must be an absolute path")
       }
       handlers.programs[name] = path
     }
     let name = values.text("default-runtime")
     guard name.isEmpty || handlers.programs[name] != nil else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--default-runtime: unknown runtime handler \"\(name)\": expected one of "
           + handlers.programs.keys.sorted().joined(separator: ", ")
           + ", or define it with --runtime-handler")
@@ -199,14 +199,14 @@ struct NodeFlags {
 
   /// Reads a list of KEY=VALUE entries, sorted by key. As with the kubelet, spaces are ignored and
   /// the last value of a key is used.
-  private func pairs(_ flag: String, example: String) throws(BadFlag) -> [(String, String)] {
+  private func keyValuePairs(_ flag: String, example: String) throws(InvalidFlagError) -> [(String, String)] {
     func trimmed(_ text: Substring) -> String {
       String(String(text.drop { $0 == " " }.reversed().drop { $0 == " " }).reversed())
     }
     var pairs: [String: String] = [:]
-    for entry in values.list(flag) {
+    for entry in values.listValue(flag) {
       guard let parts = entry.split(atFirst: "=") else {
-        throw BadFlag("--\(flag): invalid entry \"\(entry)\": expected a value such as \(example)")
+        throw InvalidFlagError("--\(flag): invalid entry \"\(entry)\": expected a value such as \(example)")
       }
       pairs[trimmed(parts.before)] = trimmed(parts.after)
     }
@@ -216,7 +216,7 @@ struct NodeFlags {
 
 extension AgentFlags {
   /// Throws if one of the flags that `NodeFlags` declares is invalid.
-  public func validateNodeFlags() throws(BadFlag) {
+  public func validateNodeFlags() throws(InvalidFlagError) {
     var unused = AgentConfiguration(node: "", directory: "", address: "", executable: "")
     try NodeFlags(values: values).apply(to: &unused)
   }

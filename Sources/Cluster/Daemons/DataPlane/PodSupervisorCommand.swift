@@ -40,8 +40,8 @@ extension Command {
         return 2
       }
       do throws(Errno) {
-        let runc = RuncCopy()
-        let directory = try SupervisorTemplate.serve(podsDirectory: values.text("pods"), runc: runc)
+        let runc = InMemoryRuncBinary()
+        let directory = try SupervisorTemplateProcess.serveForkRequests(podsDirectory: values.text("pods"), runc: runc)
         return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
       } catch {
         printError("supervisor-template: \(error)")
@@ -51,7 +51,7 @@ extension Command {
   }
 }
 
-private func supervisePod(directory: PodDirectory, runc: RuncCopy = RuncCopy()) -> Int32 {
+private func supervisePod(directory: PodDirectory, runc: InMemoryRuncBinary = InMemoryRuncBinary()) -> Int32 {
   do {
     let loop = try EventLoop()
     let logger = Logger("pod-supervisor")

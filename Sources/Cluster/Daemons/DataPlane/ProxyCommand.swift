@@ -15,9 +15,9 @@ extension Command {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       runDaemon("proxy") {
         if values.boolean("cleanup") {
-          try ProxyKernel.remove()
-          try IngressServer.remove()
-          try BGPSpeaker.remove()
+          try ProxyKernelWriter.removeAllKernelState()
+          try IngressServer.removeHAProxy()
+          try BGPSpeaker.stopAndRemoveFiles()
         } else {
           try runProxy(values)
         }
@@ -40,8 +40,8 @@ private func runProxy(_ values: FlagValues) throws {
   }
   let signals = try loop.handleTermination { shutdown.begin() }
   let proxy = try ProxyProcess(
-    settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
-  let port = try HealthPort.listening(
+    settings, origin: values.networkFeedOrigin(loop: loop), loop: loop, logger: logger)
+  let port = try HealthServer.listening(
     on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
     metrics: { proxy.metricsPage }, notReadyReasons: { proxy.notReadyReasons })
   let health = healthAddress.map { ProxyHealthPort(on: $0, for: proxy, loop: loop, logger: logger) }

@@ -80,9 +80,9 @@ public struct ProxyFlags {
         + "follow this node's pods to their new IP addresses after a reboot")
   }
 
-  func settings() throws(BadFlag) -> ProxySettings {
-    guard NodeKeys.isValidName(values.text("node")) else {
-      throw BadFlag(
+  func settings() throws(InvalidFlagError) -> ProxySettings {
+    guard NodeStoreKeys.isValidNodeName(values.text("node")) else {
+      throw InvalidFlagError(
         "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
           + "'-' and '.')")
     }
@@ -91,10 +91,10 @@ public struct ProxyFlags {
     settings.scheduler = try scheduler()
     settings.overlay = try overlay()
     try BGPFlags(values).apply(to: &settings.bgp)
-    try Self.check(settings.overlay, settings.bgp, families: settings.networks.map(\.family))
+    try Self.validateIPFamilies(settings.overlay, settings.bgp, families: settings.networks.map(\.family))
     settings.routesPods = values.boolean("pod-routes")
     guard settings.routesPods || settings.overlay != .wireguard else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--overlay wireguard cannot encrypt pod traffic with --pod-routes=false; remove one of "
           + "the two flags")
     }
@@ -106,67 +106,67 @@ public struct ProxyFlags {
     }
     settings.syncPeriod = values.duration("sync-period")
     guard (.milliseconds(100) ... .seconds(3600)).contains(settings.syncPeriod) else {
-      throw BadFlag("--sync-period: expected a duration from 100ms to 1h")
+      throw InvalidFlagError("--sync-period: expected a duration from 100ms to 1h")
     }
     return settings
   }
 
   /// Returns nil for `auto`.
-  public func mode() throws(BadFlag) -> ProxyMode? {
+  public func mode() throws(InvalidFlagError) -> ProxyMode? {
     if values.text("proxy-mode") == "auto" { return nil }
-    return try choice("proxy-mode", of: "auto, ipvs, nftables") as ProxyMode
+    return try enumValue("proxy-mode", of: "auto, ipvs, nftables") as ProxyMode
   }
 
-  public func scheduler() throws(BadFlag) -> IPVSScheduler {
-    try choice("ipvs-scheduler", of: Self.schedulers)
+  public func scheduler() throws(InvalidFlagError) -> IPVSScheduler {
+    try enumValue("ipvs-scheduler", of: Self.schedulers)
   }
 
-  public func overlay() throws(BadFlag) -> OverlayMode {
-    try choice("overlay", of: "none, vxlan, ipip, wireguard")
+  public func overlay() throws(InvalidFlagError) -> OverlayMode {
+    try enumValue("overlay", of: "none, vxlan, ipip, wireguard")
   }
 
   /// Throws if the overlay or a BGP peer does not fit a node's IP families.
-  public static func check(
+  public static func validateIPFamilies(
     _ overlay: OverlayMode, _ bgp: BGPSettings, families: [IPFamily]
-  ) throws(BadFlag) {
+  ) throws(InvalidFlagError) {
     if overlay != .hostRoutes, !families.contains(.v4) {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--overlay \(overlay.rawValue) requires IPv4, but this node has only IPv6; add IPv4 values "
           + "to --node-ip, --cluster-cidr and --service-cidr, or use --overlay none")
     }
     if overlay == .ipip, families.contains(.v6) {
-      throw BadFlag("--overlay ipip does not support IPv6; for dual-stack, use vxlan or wireguard")
+      throw InvalidFlagError("--overlay ipip does not support IPv6; for dual-stack, use vxlan or wireguard")
     }
     if let peer = bgp.peers.first(where: { !families.contains($0.address.family) }) {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--bgp-peer \(peer): the node has no \(peer.address.family) address; specify a peer "
           + "address in the node's IP family")
     }
   }
 
-  private func networks() throws(BadFlag) -> [NodeNetwork] {
+  private func networks() throws(InvalidFlagError) -> [NodeNetworkSettings] {
     guard let addresses = values.addresses("node-ip") else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--node-ip: expected an IPv4 address of this host, such as 192.0.2.10; for "
           + "dual-stack, append a comma and an IPv6 address")
     }
-    let pods = try values.ranges("cluster-cidr", freeBitsMin: 2)
+    let pods = try values.ipRanges("cluster-cidr", freeBitsMin: 2)
     // The range must contain the DNS server's address, which is the tenth.
-    let services = try values.ranges("service-cidr", freeBitsMin: 4)
+    let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
     guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
       let flag = pods.map(\.family) == addresses.map(\.family) ? "service-cidr" : "cluster-cidr"
-      throw BadFlag("--\(flag) must use the same IP families as --node-ip (IPv4, IPv6 or both)")
+      throw InvalidFlagError("--\(flag) must use the same IP families as --node-ip (IPv4, IPv6 or both)")
     }
     return addresses.indices.map {
-      NodeNetwork(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
+      NodeNetworkSettings(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
     }
   }
 
-  private func choice<Choice: RawRepresentable<String>>(
+  private func enumValue<Choice: RawRepresentable<String>>(
     _ name: String, of choices: String
-  ) throws(BadFlag) -> Choice {
+  ) throws(InvalidFlagError) -> Choice {
     guard let choice = Choice(rawValue: values.text(name)) else {
-      throw BadFlag("--\(name): expected one of \(choices)")
+      throw InvalidFlagError("--\(name): expected one of \(choices)")
     }
     return choice
   }

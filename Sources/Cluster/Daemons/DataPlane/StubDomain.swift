@@ -11,14 +11,14 @@ public struct StubDomain: CustomStringConvertible {
   public var description: String { "\(domain.labels.joined(separator: "."))=\(server)" }
 
   /// Parses the values of a flag, each of the form DOMAIN=ADDRESS[:PORT].
-  public static func all(_ texts: [String], flag: String) throws(BadFlag) -> [StubDomain] {
-    try texts.map { text throws(BadFlag) in
+  public static func parseAll(_ texts: [String], flag: String) throws(InvalidFlagError) -> [StubDomain] {
+    try texts.map { text throws(InvalidFlagError) in
       guard let (name, address) = text.split(atFirst: "="),
         name.utf8.allSatisfy({ $0 > 32 && $0 < 127 && $0 != UInt8(ascii: "*") }),
         let domain = DomainName(String(name)), !domain.labels.isEmpty,
-        let server = DNSFlags.server(String(address))
+        let server = DNSFlags.parseServerAddress(String(address))
       else {
-        throw BadFlag(
+        throw InvalidFlagError(
           "--\(flag): expected DOMAIN=ADDRESS[:PORT], such as corp.example=10.0.0.53, but got "
             + "\"\(text)\"; for a second server, repeat the domain")
       }

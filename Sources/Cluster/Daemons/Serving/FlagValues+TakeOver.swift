@@ -2,10 +2,10 @@ import Base
 import CommandKit
 
 extension FlagValues {
-  func predecessor() throws(BadFlag) -> Int32? {
+  func predecessorPID() throws(InvalidFlagError) -> Int32? {
     guard isGiven("take-over") else { return nil }
     guard let pid = Int32(exactly: integer("take-over")), pid > 0 else {
-      throw BadFlag("--take-over: expected a process ID")
+      throw InvalidFlagError("--take-over: expected a process ID")
     }
     return pid
   }

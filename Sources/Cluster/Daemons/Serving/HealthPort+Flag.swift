@@ -3,21 +3,21 @@ import EventLoop
 import Linux
 import Transport
 
-extension HealthPort {
+extension HealthServer {
   /// Listens on the address of `--metrics-address`. A default address that is in use is replaced by
   /// a free port, so that several copies can run on one host.
   static func listening(
     on address: SocketAddress, isDefault: Bool = false, loop: EventLoop, logger: Logger,
     constants: [String: String] = [:], metrics: @escaping () -> String,
     notReadyReasons: @escaping () -> [String]
-  ) throws(BadFlag) -> HealthPort {
+  ) throws(InvalidFlagError) -> HealthServer {
     do {
-      return try HealthPort(
+      return try HealthServer(
         on: address, loop: loop, logger: logger, staticPages: constants, metrics: metrics,
         notReadyReasons: notReadyReasons)
     } catch {
       guard isDefault, error == .addressInUse else {
-        throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
+        throw InvalidFlagError("--metrics-address: cannot listen on \(address): \(error)")
       }
     }
     let port = try listening(

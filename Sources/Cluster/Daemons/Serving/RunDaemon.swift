@@ -8,7 +8,7 @@ func runDaemon(_ name: String, _ body: () throws -> Void) -> Int32 {
   do {
     try body()
     return 0
-  } catch let error as BadFlag {
+  } catch let error as InvalidFlagError {
     printError(error.message)
     return 2
   } catch {

@@ -5,16 +5,16 @@ public import Linux
 
 /// Readers for the flags that long-running components have in common.
 extension FlagValues {
-  func socketAddress(_ name: String) throws(BadFlag) -> SocketAddress {
+  func socketAddress(_ name: String) throws(InvalidFlagError) -> SocketAddress {
     guard let address = SocketAddress(flag: text(name)) else {
-      throw BadFlag("--\(name): expected an IP address and a port, such as 127.0.0.1:10257")
+      throw InvalidFlagError("--\(name): expected an IP address and a port, such as 127.0.0.1:10257")
     }
     return address
   }
 
-  func logLevel() throws(BadFlag) -> LogLevel {
+  func logLevel() throws(InvalidFlagError) -> LogLevel {
     guard let level = LogLevel(name: text("log-level")) else {
-      throw BadFlag("--log-level: expected debug, info, warn or error")
+      throw InvalidFlagError("--log-level: expected debug, info, warn or error")
     }
     return level
   }

@@ -34,27 +34,27 @@ public struct StatusProgram: Sendable {
   }
 
   /// Returns a function that gets the output on a dedicated thread.
-  func inBackground() throws(Errno) -> @Sendable () async throws -> Bytes {
+  func backgroundOutputProvider() throws(Errno) -> @Sendable () async throws -> Bytes {
     let worker = try WorkerPool(threads: 1)
     return {
       try await withCheckedThrowingContinuation { continuation in
         worker.run {
-          continuation.resume(with: Result { try PrivateRoot.isEntered ? request() : run() })
+          continuation.resume(with: Result { try PrivateRoot.isEntered ? requestFromSupervisor() : run() })
         }
       }
     }
   }
 
   private func run() throws -> Bytes {
-    let run = try SubprocessRun(specification, input: Bytes(), timeout: Self.timeout)
+    let run = try SubprocessResult(specification, input: Bytes(), timeout: Self.timeout)
     // The exit code is also 1 if the checks ran and found a problem.
-    guard !run.output.isEmpty, run.output.count < SubprocessRun.outputBytesMax else {
+    guard !run.output.isEmpty, run.output.count < SubprocessResult.outputBytesMax else {
       throw HostFailure("keelson status failed: \(run.errorSummary)")
     }
     return run.output
   }
 
-  private func request() throws -> Bytes {
+  private func requestFromSupervisor() throws -> Bytes {
     let output: Bytes
     do {
       output = try readSocket()

@@ -16,19 +16,19 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  public func tlsPolicy() throws(BadFlag) -> TLSPolicy {
+  public func tlsPolicy() throws(InvalidFlagError) -> TLSPolicy {
     var policy = TLSPolicy()
     switch text("tls-min-version") {
     case "VersionTLS12": policy.versionMin = .tls12
     case "VersionTLS13": policy.versionMin = .tls13
-    default: throw BadFlag("--tls-min-version: expected VersionTLS12 or VersionTLS13")
+    default: throw InvalidFlagError("--tls-min-version: expected VersionTLS12 or VersionTLS13")
     }
-    policy.cipherSuites = list("tls-cipher-suites")
+    policy.cipherSuites = listValue("tls-cipher-suites")
     guard !policy.cipherSuites.isEmpty else { return policy }
     do {
       _ = try TLSContext(.client(trustedFile: nil).restricted(by: policy))
     } catch {
-      throw BadFlag("--tls-cipher-suites: \(error)")
+      throw InvalidFlagError("--tls-cipher-suites: \(error)")
     }
     return policy
   }

@@ -20,7 +20,7 @@ final class HistoryService {
   private static let toleratedFailure = Duration.seconds(20)
 
   private let configuration: HistoryConfiguration
-  private let store: StoreCaller
+  private let store: StoreEffectExecutor
   private let dispatcher: RequestDispatcher
   private let loop: EventLoop
   private let logger: Logger
@@ -41,7 +41,7 @@ final class HistoryService {
   private var isClosed = false
 
   init(
-    _ configuration: HistoryConfiguration, store: StoreCaller, dispatcher: RequestDispatcher,
+    _ configuration: HistoryConfiguration, store: StoreEffectExecutor, dispatcher: RequestDispatcher,
     metrics: MetricsRegistry, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     (self.configuration, self.store, self.dispatcher) = (configuration, store, dispatcher)
@@ -53,14 +53,14 @@ final class HistoryService {
     failing = metrics.gauge(
       "keelson_history_failing", help: "1 if the cluster history cannot be recorded, otherwise 0.")
     size = metrics.gauge("keelson_history_bytes", help: "Size of the cluster history on disk.")
-    schedule(after: .zero)
+    scheduleStep(after: .zero)
   }
 
   /// Whether everything that was received has been written.
   var isIdle: Bool { worker == nil || !isStepping && pending.isEmpty }
 
   /// Returns false if the event belongs to the API server rather than to the history.
-  func handle(_ event: StoreEvent) -> Bool {
+  func tryHandle(_ event: StoreEvent) -> Bool {
     switch event {
     case .delivered(let id, .events(_, let changes)) where id == watch?.id:
       guard watch?.isDropped == false else { return true }
@@ -68,18 +68,18 @@ final class HistoryService {
       watch?.isDropped = isFull
       pendingBytes += changes.reduce(0) { $0 + ($1.kv?.value.count ?? 0) + 256 }
       let isUrgent = !requests.isEmpty || pendingBytes > Self.batchBytes
-      add(isFull ? .overflowed : .store(event), after: isUrgent ? .zero : Self.batchDelay)
+      enqueueEvent(isFull ? .overflowed : .store(event), after: isUrgent ? .zero : Self.batchDelay)
     case .delivered(let id, _):
       guard id.number >= HistoryRecorder.firstNumber else { return false }
-      add(.store(event))
+      enqueueEvent(.store(event))
     case .completed(let id, _):
       guard id.number >= HistoryRecorder.firstNumber else { return false }
-      add(.store(event))
+      enqueueEvent(.store(event))
     }
     return true
   }
 
-  func open(_ id: RequestID, _ request: HistoryRequest) {
+  func serveRequest(_ id: RequestID, _ request: HistoryRequest) {
     if let openFailure {
       return dispatcher.respond(id, HistoryRequest.unavailable(openFailure).response)
     }
@@ -88,7 +88,7 @@ final class HistoryService {
       return dispatcher.respond(id, status.response)
     }
     requests[id] = true
-    add(.request(id, request))
+    enqueueEvent(.request(id, request))
   }
 
   func clientDisconnected(_ id: RequestID) {
@@ -104,46 +104,46 @@ final class HistoryService {
   func close() {
     isClosed = true
     peers?.close()
-    schedule(after: .zero)
+    scheduleStep(after: .zero)
   }
 
   // MARK: - Steps
 
-  private func add(_ event: HistoryRecorder.Event, after delay: Duration = .zero) {
+  private func enqueueEvent(_ event: HistoryRecorder.Event, after delay: Duration = .zero) {
     pending.append(event)
-    schedule(after: delay)
+    scheduleStep(after: delay)
   }
 
-  private func schedule(after delay: Duration) {
+  private func scheduleStep(after delay: Duration) {
     let time = Machine.now() + delay
     if let due, due <= time { return }
     due = time
-    loop.schedule(after: delay) { [weak self] in if self?.due == time { self?.step() } }
+    loop.schedule(after: delay) { [weak self] in if self?.due == time { self?.stepWorker() } }
   }
 
-  private func step() {
+  private func stepWorker() {
     guard !isStepping else { return }
     due = nil
-    guard let worker = worker ?? openWorker() else { return schedule(after: .milliseconds(200)) }
+    guard let worker = worker ?? openWorker() else { return scheduleStep(after: .milliseconds(200)) }
     let events = exchange(&pending, with: [])
     (isStepping, pendingBytes) = (true, 0)
     loop.offload(to: thread) {
       worker.step(events)
     } completion: { [self] outcome in
       isStepping = false
-      report(isFailing: outcome.failure != nil)
+      updateFailureState(isFailing: outcome.failure != nil)
       size.set(outcome.bytesUsed)
       if !isClosed { outcome.effects.forEach(perform) }
       // A timer may have fired during the step.
       let delay = due.take().map { max(.zero, $0 - Machine.now()) }
-      schedule(after: min(delay ?? outcome.interval, outcome.interval))
+      scheduleStep(after: min(delay ?? outcome.interval, outcome.interval))
     }
   }
 
   private func openWorker() -> HistoryWorker? {
     var reason: String?
     do { worker = try HistoryWorker.open(configuration, loop: loop) } catch { reason = "\(error)" }
-    if report(isFailing: worker == nil) { reason = reason ?? "another process has locked it" }
+    if updateFailureState(isFailing: worker == nil) { reason = reason ?? "another process has locked it" }
     reason = reason.map { "\(configuration.directory): \($0)" }
     if let reason, openFailure == nil {
       logger.warn("cannot record the history; retrying", ["reason": reason])
@@ -154,7 +154,7 @@ final class HistoryService {
 
   /// Updates the metric, and returns whether the failure has lasted too long.
   @discardableResult
-  private func report(isFailing: Bool) -> Bool {
+  private func updateFailureState(isFailing: Bool) -> Bool {
     failingSince = isFailing ? failingSince ?? Machine.now() : nil
     let isPersistent = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false
     failing.set(isPersistent ? 1 : 0)
@@ -173,7 +173,7 @@ final class HistoryService {
       guard let endpoint = configuration.peers?.endpoints[peer] else { return }
       peers?.send(HTTPClient.Request("GET", target), to: .init(endpoint), timeout: .seconds(30)) {
         [weak self] outcome in
-        self?.add(.fetched((try? outcome.get()).flatMap { $0.status == .ok ? $0.body : nil }))
+        self?.enqueueEvent(.fetched((try? outcome.get()).flatMap { $0.status == .ok ? $0.body : nil }))
       }
     }
   }

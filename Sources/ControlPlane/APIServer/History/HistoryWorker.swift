@@ -27,7 +27,7 @@ final class HistoryWorker: Sendable {
     guard try lock.tryLock() else { return nil }
     var settings = configuration.settings
     // The store usually needs the same disk.
-    let share = Int(clamping: try Files.space(configuration.directory).totalBytes / 10)
+    let share = Int(clamping: try Files.fileSystemSpace(configuration.directory).totalBytes / 10)
     settings.bytesMax = min(settings.bytesMax, max(share, 1 << 20))
     // Only its blocking calls are used, which need no thread.
     let disk = try DiskThread(root: configuration.directory, loop: loop) { _, _ in }
@@ -40,7 +40,7 @@ final class HistoryWorker: Sendable {
     let secret = Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)))
     recorder = Mutex(
       HistoryRecorder(
-        settings, disk: disk, secret: secret, entropy: Machine.randomWord(), at: Self.now
+        settings, disk: disk, secret: secret, entropy: Machine.randomUInt64(), at: Self.now
       ) { Hex.decode($0.text).flatMap(SymmetricKey.init) })
   }
 
@@ -52,5 +52,5 @@ final class HistoryWorker: Sendable {
     }
   }
 
-  private static var now: Moment { Moment(instant: Machine.now(), wall: Machine.wallTime()) }
+  private static var now: ClockReading { ClockReading(instant: Machine.now(), wall: Machine.wallTime()) }
 }

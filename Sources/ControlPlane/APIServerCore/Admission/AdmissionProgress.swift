@@ -16,7 +16,7 @@ struct AdmissionProgress: Sendable {
   var responses = WebhookResponses()
   var inFlight: [PendingCall] = []
   /// The in-flight call to a CRD's conversion webhook.
-  var converting: (call: ConversionCall, conversion: Conversion)?
+  var converting: (call: ConversionCall, conversion: ConversionWebhookCall)?
   /// The warnings from admitting the request's own document. Nil until it is admitted.
   var documentWarnings: [String]?
 
@@ -35,7 +35,7 @@ struct AdmissionProgress: Sendable {
   }
 }
 
-extension Exchange {
+extension RequestState {
   /// Returns the context for one attempt of a write, with all webhook responses so far. `writer` is
   /// the user that admission sees.
   mutating func admissionContext(
@@ -53,11 +53,11 @@ extension Exchange {
       let shellResponse = shellResponse(to: conversion.shellRequest)
     {
       do {
-        let object = try conversion.objects(in: shellResponse)[0]
+        let object = try conversion.convertedObjects(in: shellResponse)[0]
         progress.responses.conversions[call] = .success(
           call.version.custom?.converted(object) ?? object)
       } catch {
-        progress.responses.conversions[call] = .failure(Denial(status: error.json))
+        progress.responses.conversions[call] = .failure(AdmissionDenial(status: error.json))
       }
       progress.converting = nil
     }
@@ -68,14 +68,14 @@ extension Exchange {
     var fixed = PlanContext(
       now: isDeletion ? context.now : progress.now, random: PRNG(seed: progress.seed))
     fixed.admission.user = writer.json
-    fixed.admission.server = AdmissionContext.Server(
+    fixed.admission.server = AdmissionContext.ServerInputs(
       responses: progress.responses, authorizer: Self.authorizer(for: writer, serving))
     return fixed
   }
 
   /// Returns the webhook calls that a write is waiting for, or throws its rejection. If there are
   /// calls, `admissionContext` must have been called for this exchange.
-  mutating func verdict(
+  mutating func handleRejection(
     after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
@@ -87,7 +87,7 @@ extension Exchange {
     guard case .awaitsConversion(let call) = rejection, let custom = call.version.custom else {
       preconditionFailure("only custom objects are converted by a webhook")
     }
-    let conversion = try Conversion(
+    let conversion = try ConversionWebhookCall(
       [call.object], to: custom.apiVersion, by: custom.definition, in: serving.view, random: &random
     )
     admission?.converting = (call, conversion)
@@ -105,8 +105,8 @@ extension Exchange {
         var outboundCall = try OutboundCall(
           clientConfig: call.clientConfig, timeoutSeconds: call.timeoutSeconds, in: serving.view,
           random: &random)
-        let uid = ObjectNames.uid(&random)
-        outboundCall.body = call.body(uid: uid)
+        let uid = ObjectNames.generateUID(&random)
+        outboundCall.body = call.admissionReviewBody(uid: uid)
         pendingCalls.append(.init(call: call, uid: uid, outboundCall: outboundCall))
       } catch {
         admission?.responses.record(.callFailed(error.text), to: call)
@@ -126,11 +126,11 @@ extension Exchange {
   {
     { [access = serving.access] query in
       let user = query.account.map { UserInfo(account: $0) } ?? writer
-      let resource = AccessAttributes.Resource(
+      let resource = AccessAttributes.ResourceAttributes(
         group: query.group, plural: query.resource, subresource: query.subresource,
         namespace: query.namespace, name: query.name)
-      let target = query.path.map(AccessAttributes.Target.path) ?? .resource(resource)
-      return access.reason(user, may: AccessAttributes(verb: query.verb, target))
+      let target = query.path.map(AccessAttributes.RequestTarget.path) ?? .resource(resource)
+      return access.allowReason(user, may: AccessAttributes(verb: query.verb, target))
     }
   }
 }
@@ -147,7 +147,7 @@ extension Rejection {
 }
 
 extension UserInfo {
-  fileprivate init(account: AuthorizerQuery.Account) {
+  fileprivate init(account: AuthorizerQuery.ServiceAccount) {
     self.init(
       name: Self.serviceAccountName(account.namespace, account.name),
       groups: ["system:serviceaccounts", "system:serviceaccounts:\(account.namespace)"])

@@ -8,7 +8,7 @@ import Objects
 enum ConnectionOptions {
   private static let flags = ["stdin", "stdout", "stderr", "tty"]
 
-  static func document(_ kind: Kind, of info: RequestInfo) -> JSONObject {
+  static func optionsObject(_ kind: Kind, of info: RequestInfo) -> JSONObject {
     var json = JSONObject()
     (json["kind"], json["apiVersion"]) = (.string(kind.name), .string(kind.apiVersion))
     let target = info.target
@@ -21,7 +21,7 @@ enum ConnectionOptions {
       let ports = texts.compactMap { Int64($0) }.map { JSONValue.number($0) }
       if !ports.isEmpty { json["ports"] = .array(ports) }
     case let subresource:
-      for flag in flags where target.flag(flag) == true { json[flag] = true }
+      for flag in flags where target.booleanParameter(flag) == true { json[flag] = true }
       if let name = target["container"], !name.isEmpty { json["container"] = .string(name) }
       if subresource == "exec" { json["command"] = .strings(target.values(of: "command")) }
     }

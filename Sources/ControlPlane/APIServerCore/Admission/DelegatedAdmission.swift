@@ -17,8 +17,8 @@ enum DelegatedAdmission {
     .event, .persistentVolume, .persistentVolumeClaim, .pod, .podDisruptionBudget,
   ]
 
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     let attributes = Authorization.attributes(of: exchange.info)
@@ -28,9 +28,9 @@ enum DelegatedAdmission {
     guard exchange.info.verb == .post else { throw .methodNotAllowed }
     // A fresh view contains everything that the writer had seen.
     guard exchange.isFresh else { return .refresh }
-    let step: DelegatedStep.Received
+    let step: DelegatedStep.ReceivedStep
     do {
-      step = try DelegatedStep.Received(exchange.request.body, in: serving.view)
+      step = try DelegatedStep.ReceivedStep(exchange.request.body, in: serving.view)
     } catch {
       throw APIStatus(error)
     }
@@ -49,12 +49,12 @@ enum DelegatedAdmission {
       return respond(
         try step.registry.transaction(for: Step(intents), in: serving.view, context: &fixed))
     } catch {
-      return try exchange.verdict(after: error, serving, random: &context.random)
+      return try exchange.handleRejection(after: error, serving, random: &context.random)
     }
   }
 
   private static func respond(_ transaction: ObjectTransaction?) -> HandlerAction {
-    let body = DelegatedStep.Outcome.body(of: transaction)
+    let body = DelegatedStep.AdmissionOutcome.responseBody(of: transaction)
     return .respond(APIResponse(.ok, ["content-type": "application/json"], body: body))
   }
 }
@@ -62,7 +62,7 @@ enum DelegatedAdmission {
 extension UserInfo {
   /// Creates the same user that the reconciler has when it evaluates policies locally.
   fileprivate init(writer: String) {
-    let json = ObjectRegistry.user(of: writer)
+    let json = ObjectRegistry.userInfo(of: writer)
     self.init(
       name: json["username"]?.string ?? "",
       groups: (json["groups"]?.array ?? []).compactMap(\.string))

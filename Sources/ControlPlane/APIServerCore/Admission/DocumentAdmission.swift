@@ -10,21 +10,21 @@ import Registry
 ///
 /// It runs before the request's handler, until admission has passed. Webhook mutations are written
 /// back to the request, so handlers need no knowledge of them.
-enum DocumentAdmission {
+enum UnstoredObjectAdmission {
   /// Returns nil if the request may proceed to its handler.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func admitRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
     guard !serving.view.admission.isEmpty, exchange.admission?.documentWarnings == nil,
-      let user = exchange.user, var request = request(of: exchange.info),
+      let user = exchange.user, var request = admissionRequest(of: exchange.info),
       let kind = request.documentKind
     else { return nil }
     request.user = user.json
     if request.operation == .connect {
-      request.object = ConnectionOptions.document(kind, of: exchange.info)
+      request.object = ConnectionOptions.optionsObject(kind, of: exchange.info)
     } else {
       request.options = try exchange.admissionOptions()
-      request.object = try body(kind, of: exchange, serving)
+      request.object = try decodeBody(kind, of: exchange, serving)
       if request.name.isEmpty { request.name = request.object?.metadata.name ?? "" }
       request.isDryRun =
         request.options["dryRun"] != nil
@@ -35,10 +35,10 @@ enum DocumentAdmission {
     var notes = AdmissionNotes()
     do throws(Rejection) {
       let admitted = try chain?.admitDocument(notes: &notes)
-      if let admitted, admitted != request.object { rewrite(&exchange, request, to: admitted) }
+      if let admitted, admitted != request.object { rewriteRequest(&exchange, request, to: admitted) }
     } catch {
       exchange.record(notes)
-      return try exchange.verdict(after: error, serving, random: &context.random)
+      return try exchange.handleRejection(after: error, serving, random: &context.random)
     }
     exchange.record(notes)
     exchange.admission?.documentWarnings = notes.warnings
@@ -47,12 +47,12 @@ enum DocumentAdmission {
 
   /// Appends the admission warnings. Call it after the handler, which resets the warnings on each
   /// run.
-  static func addWarnings(to exchange: inout Exchange) {
+  static func addWarnings(to exchange: inout RequestState) {
     if let warnings = exchange.admission?.documentWarnings { exchange.warnings += warnings }
   }
 
   /// Returns nil for a request on a stored object, which the registry admits.
-  private static func request(of info: RequestInfo) -> AdmissionRequest? {
+  private static func admissionRequest(of info: RequestInfo) -> AdmissionRequest? {
     guard let requested = info.resource, let resource = requested.resource else { return nil }
     let kind: Kind
     if requested.subresource.isEmpty {
@@ -81,11 +81,11 @@ enum DocumentAdmission {
     "attach", "binding", "eviction", "exec", "portforward", "proxy", "token",
   ]
 
-  private static func body(
-    _ kind: Kind, of exchange: Exchange, _ serving: ServerContext
+  private static func decodeBody(
+    _ kind: Kind, of exchange: RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> JSONObject {
     let validation = try WriteOptions(exchange).fieldValidation
-    var object = try RequestBody(kind: kind, validation: validation).decode(exchange.request).object
+    var object = try RequestBodyDecoder(kind: kind, validation: validation).decode(exchange.request).object
     (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
     if let namespace = exchange.info.resource?.namespace, !namespace.isEmpty,
       object.metadata.json["namespace"] == nil
@@ -98,8 +98,8 @@ enum DocumentAdmission {
     return object
   }
 
-  private static func rewrite(
-    _ exchange: inout Exchange, _ admission: AdmissionRequest, to document: JSONObject
+  private static func rewriteRequest(
+    _ exchange: inout RequestState, _ admission: AdmissionRequest, to document: JSONObject
   ) {
     let old = exchange.request
     var (target, fields, body) = (old.target, old.fields, old.body)

@@ -6,7 +6,7 @@ import Registry
 
 /// Passes the attributes of a client's write that webhooks and policies need to the registry.
 extension WriteRequest {
-  mutating func prepareAdmission(_ exchange: inout Exchange) throws(APIStatus) {
+  mutating func prepareAdmission(_ exchange: inout RequestState) throws(APIStatus) {
     guard !serving.view.admission.isEmpty, let user = exchange.user else { return }
     let subresource = exchange.info.resource?.subresource ?? ""
     // `DocumentAdmission` has already admitted these as the client posted them.
@@ -27,7 +27,7 @@ extension WriteRequest {
 
   /// Admits a replica update as an update of a Scale object, and returns the intents after webhook
   /// mutation.
-  mutating func admittedAsScale(_ intents: [Intent]) throws(Rejection) -> [Intent] {
+  mutating func admittedAsScale(_ intents: [WriteIntent]) throws(Rejection) -> [WriteIntent] {
     guard case .update(let current, var desired)? = intents.first else { return intents }
     var request = AdmissionRequest(.update, target.served)
     (request.subresource, request.documentKind) = ("scale", Scale.kind)
@@ -47,12 +47,12 @@ extension WriteRequest {
     do {
       return [try ObjectAspect.scale.intent(from: current, to: scale, target)]
     } catch {
-      throw .denied(Denial(status: error.json))
+      throw .denied(AdmissionDenial(status: error.json))
     }
   }
 }
 
-extension Exchange {
+extension RequestState {
   /// Returns the members of the request's CreateOptions, UpdateOptions or DeleteOptions.
   func admissionOptions() throws(APIStatus) -> JSONObject {
     guard info.verb == .delete || info.verb == .deletecollection else {

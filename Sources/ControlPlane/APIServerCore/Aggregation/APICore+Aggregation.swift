@@ -10,8 +10,8 @@ extension APICore {
 
   mutating func checkExtensions() {
     for api in extensions.startDueChecks(now: now.instant) {
-      do throws(Availability) {
-        let check = try ExtensionCheck(api, in: cache.view, random: &random)
+      do throws(APIServiceAvailability) {
+        let check = try ExtensionDiscoveryCheck(api, in: cache.view, random: &random)
         sendInternalRequest(.callExtensions(check.calls), for: .extensionCheck(check))
       } catch {
         finishCheck(api.spec) { ($0.availability, $0.openAPIQuery) = (error, nil) }
@@ -21,28 +21,28 @@ extension APICore {
 
   mutating func finishCheck(_ spec: ExtensionAPI.Spec, _ update: (inout ExtensionAPI) -> Void) {
     guard let found = extensions.finishCheck(spec, now: now.instant, random: &random, update),
-      let object = ExtensionAPIs.object(of: spec.name, in: cache.view)
+      let object = ExtensionAPIs.apiService(of: spec.name, in: cache.view)
     else { return }
     updateStatus(found, of: object)
   }
 
   /// Sends the write as a request to this server, so that it is validated and audited like any
   /// other.
-  private mutating func updateStatus(_ availability: Availability, of object: StoredObject) {
+  private mutating func updateStatus(_ availability: APIServiceAvailability, of object: StoredObject) {
     guard !isStopping, let request = availability.request(toUpdate: object, at: now.wall) else {
       return
     }
-    receive(nextInternalID(), request)
+    receiveRequest(nextInternalID(), request)
   }
 
   /// Proxies a request to an extension API server, which logs it with the same audit ID.
-  mutating func delegate(_ id: RequestID, _ extensionCall: ExtensionCall) {
+  mutating func proxyToExtension(_ id: RequestID, _ extensionCall: ExtensionCall) {
     var extensionCall = extensionCall
     if let auditID = audit?.auditID(of: id), extensionCall.call.fields["audit-id"] == nil {
       extensionCall.call.fields.append("audit-id", Bytes(auditID))
     }
     extensionCall.call.timeout = configuration.requestTimeout
-    handOver(id)
+    handOverToShell(id)
     emit(.delegate(id, extensionCall))
   }
 }

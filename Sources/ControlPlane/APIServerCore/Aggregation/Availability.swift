@@ -6,41 +6,41 @@ import ReconcilerKit
 
 /// The `Available` condition of an extension API's APIService. The reasons and messages match
 /// kube-apiserver's.
-struct Availability: Error, Equatable, Sendable {
+struct APIServiceAvailability: Error, Equatable, Sendable {
   let isAvailable: Bool
   let reason: String
   let message: String
 
-  static let passed = Availability(
+  static let passed = APIServiceAvailability(
     isAvailable: true, reason: "Passed", message: "all checks passed")
-  static let local = Availability(
+  static let local = APIServiceAvailability(
     isAvailable: true, reason: "Local", message: "Local APIServices are always available")
 
-  static func failed(_ reason: String, _ message: String) -> Availability {
-    Availability(isAvailable: false, reason: reason, message: message)
+  static func unavailable(_ reason: String, _ message: String) -> APIServiceAvailability {
+    APIServiceAvailability(isAvailable: false, reason: reason, message: message)
   }
 }
 
-extension Availability {
+extension APIServiceAvailability {
   /// Creates the condition that explains why a Service has no endpoint.
   init(unreachable reference: ServiceReference, in view: ClusterView) {
     let (namespace, name) = (reference.namespace, reference.name)
-    let serviceName = "service/\(name) in \(GoText.quoted(namespace))"
+    let serviceName = "service/\(name) in \(GoStringFormatting.quoted(namespace))"
     guard let service = view[ObjectKey(.service, namespace: namespace, name: name)] else {
-      self = .failed("ServiceNotFound", "\(serviceName) is not present")
+      self = .unavailable("ServiceNotFound", "\(serviceName) is not present")
       return
     }
     let ports = CoreV1.Service(service).spec.ports
     guard let port = ports.first(where: { $0.port == reference.port }) else {
-      self = .failed(
+      self = .unavailable(
         "ServicePortError", "\(serviceName) is not listening on port \(reference.port)")
       return
     }
-    let portName = GoText.quoted(port.name)
+    let portName = GoStringFormatting.quoted(port.name)
     self =
       view[ObjectKey(.endpoints, namespace: namespace, name: name)] == nil
-      ? .failed("EndpointsNotFound", "cannot find endpoints for \(serviceName)")
-      : .failed(
+      ? .unavailable("EndpointsNotFound", "cannot find endpoints for \(serviceName)")
+      : .unavailable(
         "MissingEndpoints",
         "endpoints for \(serviceName) have no addresses with port name \(portName)")
   }

@@ -9,7 +9,7 @@ import ReconcilerKit
 struct ExtensionAPI: Sendable {
   let spec: Spec
   /// The result of the last check, or nil before the first one has finished.
-  var availability: Availability?
+  var availability: APIServiceAvailability?
   /// The resources that the server last reported, in the aggregated discovery format.
   var resources: [JSONValue] = []
   /// The query in the URL of the server's OpenAPI document, or nil if it has no document.
@@ -53,16 +53,16 @@ struct ExtensionAPI: Sendable {
   }
 
   /// Returns a call to a random endpoint of the Service.
-  func call(
+  func makeCall(
     _ target: String, in view: ClusterView, random: inout PRNG
-  ) throws(Availability) -> ExtensionCall {
-    do throws(UnreachableWebhook) {
+  ) throws(APIServiceAvailability) -> ExtensionCall {
+    do throws(WebhookCallError) {
       let endpoint = try spec.service.endpoint(in: view, random: &random)
       var call = OutboundCall(host: spec.service.host, port: endpoint.port, target: target)
       (call.address, call.caBundle) = (endpoint.address, spec.caBundle)
       return ExtensionCall(call: call, verifiesServer: spec.verifiesServer)
     } catch {
-      throw Availability(unreachable: spec.service, in: view)
+      throw APIServiceAvailability(unreachable: spec.service, in: view)
     }
   }
 }

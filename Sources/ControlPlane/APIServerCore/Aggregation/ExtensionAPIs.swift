@@ -15,9 +15,9 @@ struct ExtensionAPIs: Sendable {
   /// The cached discovery documents that include these APIs. The cache is cleared when an API
   /// changes.
   private(set) var documents = ExtensionDiscovery.Cache([:])
-  private var schedules: [ExtensionAPI.Name: Schedule] = [:]
+  private var schedules: [ExtensionAPI.Name: CheckSchedule] = [:]
 
-  private struct Schedule: Sendable {
+  private struct CheckSchedule: Sendable {
     /// Nil while a check is in flight and nothing has changed since it started.
     var due: Instant?
     var isChecking = false
@@ -31,7 +31,7 @@ struct ExtensionAPIs: Sendable {
     return kind
   }()
 
-  static func object(of name: ExtensionAPI.Name, in view: ClusterView) -> StoredObject? {
+  static func apiService(of name: ExtensionAPI.Name, in view: ClusterView) -> StoredObject? {
     view[ObjectKey(kind, name: "\(name.version).\(name.group)")]
   }
 
@@ -52,7 +52,7 @@ struct ExtensionAPIs: Sendable {
       guard old != new else { continue }
       documents = ExtensionDiscovery.Cache([:])
       if let old { (apis[old.name], schedules[old.name]) = (nil, nil) }
-      if let new { (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), Schedule(due: now)) }
+      if let new { (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), CheckSchedule(due: now)) }
       if new == nil, let stored = change.new { local.append(stored) }
     }
     return local
@@ -92,7 +92,7 @@ struct ExtensionAPIs: Sendable {
   mutating func finishCheck(
     _ spec: ExtensionAPI.Spec, now: Instant, random: inout PRNG,
     _ update: (inout ExtensionAPI) -> Void
-  ) -> Availability? {
+  ) -> APIServiceAvailability? {
     guard let old = apis[spec.name], old.spec == spec, var schedule = schedules[spec.name] else {
       return nil
     }

@@ -6,7 +6,7 @@ import ReconcilerKit
 
 /// A discovery check of an extension API server. The API is available if one of a few endpoints
 /// responds.
-struct ExtensionCheck: Sendable {
+struct ExtensionDiscoveryCheck: Sendable {
   let spec: ExtensionAPI.Spec
   /// Two calls for each endpoint: one for its resources, and one for its list of OpenAPI documents.
   private(set) var calls: [ExtensionCall] = []
@@ -17,11 +17,11 @@ struct ExtensionCheck: Sendable {
   private static let reasonCountMax = 256
 
   /// Throws if the Service has no endpoint.
-  init(_ api: ExtensionAPI, in view: ClusterView, random: inout PRNG) throws(Availability) {
+  init(_ api: ExtensionAPI, in view: ClusterView, random: inout PRNG) throws(APIServiceAvailability) {
     spec = api.spec
     var sampled: [ExtensionCall] = []
     for _ in 0..<Self.endpointSampleCount {
-      var call = try api.call("/" + spec.name.path, in: view, random: &random)
+      var call = try api.makeCall("/" + spec.name.path, in: view, random: &random)
       (call.call.method, call.call.timeout) = ("GET", Self.timeout)
       call.call.fields = [
         "accept": "application/json", "x-remote-user": "system:kube-aggregator",
@@ -39,10 +39,10 @@ struct ExtensionCheck: Sendable {
   /// Records the results of the calls. A failing server keeps its previous resources.
   func apply(_ outcomes: [OutboundCall.Outcome], to api: inout ExtensionAPI) {
     for index in stride(from: 0, to: outcomes.count - 1, by: 2) {
-      guard let list = Self.document(outcomes[index]) else { continue }
+      guard let list = Self.parseJSONBody(outcomes[index]) else { continue }
       api.availability = .passed
-      api.resources = ExtensionResources.aggregated(list["resources"]?.array ?? [], of: spec.name)
-      let address = Self.document(outcomes[index + 1])?["paths"]?[spec.name.path]
+      api.resources = DiscoveryResourceConverter.aggregatedResources(list["resources"]?.array ?? [], of: spec.name)
+      let address = Self.parseJSONBody(outcomes[index + 1])?["paths"]?[spec.name.path]
       api.openAPIQuery = address?["serverRelativeURL"]?.string.map { String($0.drop { $0 != "?" }) }
       return
     }
@@ -54,12 +54,12 @@ struct ExtensionCheck: Sendable {
       case .responded, nil: "the response is not valid JSON"
       }
     let url = "https://\(spec.service.host):\(spec.service.port)/\(spec.name.path)"
-    api.availability = .failed(
+    api.availability = .unavailable(
       "FailedDiscoveryCheck", "failing or missing response from \(url): \(reason)")
     api.openAPIQuery = nil
   }
 
-  private static func document(_ outcome: OutboundCall.Outcome) -> JSONValue? {
+  private static func parseJSONBody(_ outcome: OutboundCall.Outcome) -> JSONValue? {
     guard case .responded(let response) = outcome, response.status == .ok else { return nil }
     return try? JSONValue(untrusted: response.body)
   }
@@ -69,8 +69,8 @@ struct ExtensionCheck: Sendable {
 ///
 /// Only fields of the correct type are copied, because one invalid field would make the cluster's
 /// entire discovery unreadable for typed clients.
-enum ExtensionResources {
-  static func aggregated(_ entries: [JSONValue], of api: ExtensionAPI.Name) -> [JSONValue] {
+enum DiscoveryResourceConverter {
+  static func aggregatedResources(_ entries: [JSONValue], of api: ExtensionAPI.Name) -> [JSONValue] {
     var resources: [JSONObject] = []
     var indexes: [Substring: Int] = [:]
     var subresources: [Int: [JSONValue]] = [:]
@@ -82,14 +82,14 @@ enum ExtensionResources {
       if position == resources.count {
         resources.append(JSONObject([.init(name: "resource", value: .string(String(plural)))]))
         // A subresource may be listed without its resource, as in the custom metrics API.
-        describe(&resources[position], by: ["namespaced": entry["namespaced"] ?? false], api)
+        fillResourceFields(&resources[position], by: ["namespaced": entry["namespaced"] ?? false], api)
       }
       guard parts.count == 2 else {
-        describe(&resources[position], by: entry, api)
+        fillResourceFields(&resources[position], by: entry, api)
         continue
       }
       subresources[position, default: []].append([
-        "subresource": .string(String(parts[1])), "responseKind": kind(entry, api),
+        "subresource": .string(String(parts[1])), "responseKind": responseKind(entry, api),
         "verbs": stringList(entry["verbs"]),
       ])
     }
@@ -97,17 +97,17 @@ enum ExtensionResources {
     return resources.map(JSONValue.object)
   }
 
-  private static func describe(
+  private static func fillResourceFields(
     _ resource: inout JSONObject, by entry: JSONValue, _ api: ExtensionAPI.Name
   ) {
-    resource["responseKind"] = entry["kind"] == nil ? nil : kind(entry, api)
+    resource["responseKind"] = entry["kind"] == nil ? nil : responseKind(entry, api)
     resource["scope"] = entry["namespaced"] == true ? "Namespaced" : "Cluster"
     resource["singularResource"] = .string(entry["singularName"]?.string ?? "")
     resource["verbs"] = stringList(entry["verbs"])
     for name in ["shortNames", "categories"] { resource[name] = entry[name].map(stringList) }
   }
 
-  private static func kind(_ entry: JSONValue, _ api: ExtensionAPI.Name) -> JSONValue {
+  private static func responseKind(_ entry: JSONValue, _ api: ExtensionAPI.Name) -> JSONValue {
     [
       "group": .string(entry["group"]?.string ?? api.group),
       "version": .string(entry["version"]?.string ?? api.version),

@@ -13,7 +13,7 @@ enum ExtensionDiscovery {
   private static let localPriority: Int64 = 100
 
   /// Returns nil for any other path.
-  static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) throws(APIStatus)
+  static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
     -> HandlerAction?
   {
     let parts = exchange.info.target.parts
@@ -25,7 +25,7 @@ enum ExtensionDiscovery {
     else { return nil }
     var response: APIResponse
     do throws(APIStatus) {
-      let verdict = try localVerdict(&exchange, serving)
+      let verdict = try serveLocalDocument(&exchange, serving)
       guard case .respond(let local) = verdict, local.status == .ok else { return verdict }
       response = local
     } catch {
@@ -34,9 +34,9 @@ enum ExtensionDiscovery {
     }
     let (local, source) = (response.body, response.fields["etag"])
     let key = "\(parts) \(response.fields["content-type"] ?? "")"
-    let document = serving.extensions.documents.with { known in
+    let document = serving.extensions.documents.withLock { known in
       if let cached = known[key], cached.source == source { return cached.document }
-      let created = Document(merged(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
+      let created = Document(mergedDocument(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
       known[key] = (source, created)
       return created
     }
@@ -49,26 +49,26 @@ enum ExtensionDiscovery {
 
   /// Returns the local document, ignoring `If-None-Match`: the client's copy may predate the first
   /// extension API.
-  private static func localVerdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+  private static func serveLocalDocument(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let verdict = try Documents.verdict(&exchange, serving)
+    let verdict = try NonResourceHandler.handleRequest(&exchange, serving)
     guard case .respond(let local) = verdict, local.status == .notModified else { return verdict }
     var request = exchange.request
     request.fields = HeaderFields(request.fields.filter { $0.name != "if-none-match" })
-    var plain = Exchange(
+    var plain = RequestState(
       id: exchange.id, request: request, info: exchange.info, arrived: exchange.arrived)
     (plain.user, plain.isFresh) = (exchange.user, true)
-    return try Documents.verdict(&plain, serving)
+    return try NonResourceHandler.handleRequest(&plain, serving)
   }
 
   // MARK: - Merging
 
-  private static func merged(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI]) -> JSONValue
+  private static func mergedDocument(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI]) -> JSONValue
   {
     var local = (try? JSONValue(untrusted: text))?.object ?? JSONObject()
     if parts[0] == "openapi" {
-      local.edit("paths") { paths in
+      local.editMember("paths") { paths in
         for api in apis {
           let path = api.spec.name.path
           paths[path] = api.openAPIQuery.map {
@@ -78,18 +78,18 @@ enum ExtensionDiscovery {
       }
     } else if parts.count == 2 {
       (local["kind"], local["apiVersion"]) = ("APIGroup", "v1")
-      addPlain(apis.filter { $0.spec.name.group == parts[1] }, to: &local)
+      addLegacyVersions(apis.filter { $0.spec.name.group == parts[1] }, to: &local)
     } else if let groups = local["groups"]?.array {
-      local["groups"] = merged(groups, apis, name: { $0["name"] }, add: addPlain)
+      local["groups"] = mergedGroups(groups, apis, name: { $0["name"] }, add: addLegacyVersions)
     } else {
       let groups = local["items"]?.array ?? []
-      local["items"] = merged(groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregated)
+      local["items"] = mergedGroups(groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregatedVersions)
     }
     return .object(local)
   }
 
   /// Appends new groups after the local ones, so that they never take over a name such as `pods`.
-  private static func merged(
+  private static func mergedGroups(
     _ local: [JSONValue], _ apis: [ExtensionAPI], name: (JSONValue) -> JSONValue?,
     add: ([ExtensionAPI], inout JSONObject) -> Void
   ) -> JSONValue {
@@ -105,7 +105,7 @@ enum ExtensionDiscovery {
     return .array(groups)
   }
 
-  private static func addPlain(_ apis: [ExtensionAPI], to group: inout JSONObject) {
+  private static func addLegacyVersions(_ apis: [ExtensionAPI], to group: inout JSONObject) {
     let versions = versions(of: group, apis) { api in
       let name = api.spec.name
       return [
@@ -116,7 +116,7 @@ enum ExtensionDiscovery {
     (group["versions"], group["preferredVersion"]) = (.array(versions), versions.first)
   }
 
-  private static func addAggregated(_ apis: [ExtensionAPI], to group: inout JSONObject) {
+  private static func addAggregatedVersions(_ apis: [ExtensionAPI], to group: inout JSONObject) {
     group["metadata"] = apis.first.map {
       ["name": .string($0.spec.name.group)]
     }
@@ -138,12 +138,12 @@ enum ExtensionDiscovery {
       !apis.contains { $0.spec.name.version == version["version"]?.string }
     }
     let all = local.map { (localPriority, $0) } + apis.map { ($0.spec.versionPriority, entry($0)) }
-    return all.map { (rank: [$0] + rank($1["version"]?.string ?? ""), entry: $1) }
+    return all.map { (rank: [$0] + versionPriority($1["version"]?.string ?? ""), entry: $1) }
       .sorted { $1.rank.lexicographicallyPrecedes($0.rank) }.map(\.entry)
   }
 
   /// A higher rank is preferred: `v2`, `v1`, `v2beta1`, `v1beta2`, `v1alpha1`, then other names.
-  private static func rank(_ version: String) -> [Int64] {
+  private static func versionPriority(_ version: String) -> [Int64] {
     let suffix = version.dropFirst().filter { !$0.isNumber }
     let numbers = version.split { !$0.isNumber }.compactMap { Int64($0) }
     guard version.hasPrefix("v"), let stability = ["alpha", "beta", ""].firstIndex(of: suffix),

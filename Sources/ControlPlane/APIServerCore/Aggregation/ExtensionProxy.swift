@@ -4,8 +4,8 @@ public import HTTP
 /// Proxies requests for an extension API to its server, on behalf of the requesting user.
 enum ExtensionProxy {
   /// Returns nil for a request that does not involve an extension API.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, random: inout PRNG
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction? {
     guard !serving.extensions.apis.isEmpty else { return nil }
     let parts = exchange.info.target.parts
@@ -13,7 +13,7 @@ enum ExtensionProxy {
     let apiParts = isOpenAPI ? Array(parts.dropFirst(2)) : parts
     guard apiParts.count >= 3, apiParts[0] == "apis",
       let api = serving.extensions.apis[.init(group: apiParts[1], version: apiParts[2])]
-    else { return try ExtensionDiscovery.verdict(&exchange, serving) }
+    else { return try ExtensionDiscovery.handleRequest(&exchange, serving) }
     // The server might resolve such a path differently from the one that was authorized.
     guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains(byte: "/") }),
       exchange.request.target.utf8.allSatisfy({ $0 > 0x20 })
@@ -22,24 +22,24 @@ enum ExtensionProxy {
         "the request path must not contain a space, an encoded slash, or a '.' or '..' segment")
     }
     var call: ExtensionCall
-    do throws(Availability) {
+    do throws(APIServiceAvailability) {
       if let found = api.availability, !found.isAvailable { throw found }
-      call = try api.call(exchange.request.target, in: serving.view, random: &random)
+      call = try api.makeCall(exchange.request.target, in: serving.view, random: &random)
     } catch {
       // The APIService condition has the details, for users who may read it.
       throw APIStatus(503, "ServiceUnavailable", "service unavailable: \(error.reason)")
     }
     (call.call.method, call.call.body) = (exchange.request.method, exchange.request.body)
-    call.call.fields = try fields(of: exchange)
+    call.call.fields = try forwardedHeaders(of: exchange)
     return .delegate(call)
   }
 
   /// Returns the headers to forward, without any identity headers from the client. Some servers
   /// read `_` as `-`.
-  private static func fields(of exchange: Exchange) throws(APIStatus) -> HeaderFields {
+  private static func forwardedHeaders(of exchange: RequestState) throws(APIStatus) -> HeaderFields {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     var fields = HeaderFields(
-      ProxyRequest.fields(of: exchange.request).filter { field in
+      ProxyRequest.forwardedHeaders(of: exchange.request).filter { field in
         !Bytes(field.name.array.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 })
           .hasPrefix("x-remote-")
       })
@@ -58,7 +58,7 @@ enum ExtensionProxy {
       guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), bytes.first != 0x20, bytes.last != 0x20
       else {
         throw .badRequest(
-          "cannot forward the request to the extension API server: \(GoText.quoted(value)) in "
+          "cannot forward the request to the extension API server: \(GoStringFormatting.quoted(value)) in "
             + "the user's identity must not contain control characters or start or end with a space"
         )
       }
@@ -75,20 +75,20 @@ public struct ExtensionResponse: RelayedResponse {
 
   public init() {}
 
-  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
+  public mutating func receiveHead(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
     let passed = HeaderFields(fields.endToEnd)
     guard status.forbidsBody else { return [.head(status, passed)] }
     bodiless = APIResponse(status, passed)
     return []
   }
 
-  public func body(_ bytes: Bytes) -> [ResponsePart] { [.body(bytes, isLast: false)] }
+  public func receiveBody(_ bytes: Bytes) -> [ResponsePart] { [.body(bytes, isLast: false)] }
 
-  public func end() -> [ResponsePart] {
+  public func receiveEnd() -> [ResponsePart] {
     [bodiless.map(ResponsePart.complete) ?? .body(Bytes(), isLast: true)]
   }
 
-  public func failure(_ reason: String) -> APIResponse {
+  public func failureResponse(_ reason: String) -> APIResponse {
     APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
   }
 }

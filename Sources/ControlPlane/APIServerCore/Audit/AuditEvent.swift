@@ -40,7 +40,7 @@ public struct AuditEvent: Sendable {
   }
 
   /// Returns the event as one line of JSON, with its line feed.
-  public func line() -> Bytes {
+  public func jsonLine() -> Bytes {
     var event = JSONObject()
     event["kind"] = "Event"
     event["apiVersion"] = "audit.k8s.io/v1"
@@ -56,10 +56,10 @@ public struct AuditEvent: Sendable {
       .string($0.prefix(Self.agentBytesMax).text)
     }
     let requestObject =
-      stage == .requestReceived ? nil : Self.document(request.body, request.fields)
-    let responseObject = response.flatMap { Self.document($0.body, $0.fields) }
-    event["objectRef"] = reference(requestObject)
-    if stage != .requestReceived { event["responseStatus"] = status(responseObject) }
+      stage == .requestReceived ? nil : Self.decodeBody(request.body, request.fields)
+    let responseObject = response.flatMap { Self.decodeBody($0.body, $0.fields) }
+    event["objectRef"] = objectReference(requestObject)
+    if stage != .requestReceived { event["responseStatus"] = responseStatus(responseObject) }
     if request.info?.resource != nil, settings.level != .metadata {
       event["requestObject"] = requestObject.map(loggedObject)
       if settings.level == .requestResponse {
@@ -77,7 +77,7 @@ public struct AuditEvent: Sendable {
 
   /// The source IPs. The client can forge all but the last.
   private var sources: [String] {
-    let forwarded = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
+    let forwarded = request.fields.listElements("x-forwarded-for") + request.fields.listElements("x-real-ip")
     let addresses = forwarded.prefix(Self.sourceCountMax).filter { text in
       IPv4Address(text) != nil
         || (text.contains(":") && text.allSatisfy { $0.isHexDigit || $0 == ":" })
@@ -86,7 +86,7 @@ public struct AuditEvent: Sendable {
   }
 
   /// Returns the object reference. For a create request, the name is only in the body.
-  private func reference(_ body: JSONValue?) -> JSONValue? {
+  private func objectReference(_ body: JSONValue?) -> JSONValue? {
     guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
     let name = resource.name.isEmpty ? AnyKind.Object(value: body).metadata.name : resource.name
     let members = [
@@ -98,7 +98,7 @@ public struct AuditEvent: Sendable {
       JSONObject(members.filter { !$1.isEmpty }.map { .init(name: $0, value: .string($1)) }))
   }
 
-  private func status(_ body: JSONValue?) -> JSONValue {
+  private func responseStatus(_ body: JSONValue?) -> JSONValue {
     guard let response else { return ["metadata": [:], "message": "Connection closed early"] }
     var status = JSONObject([.init(name: "metadata", value: [:])])
     if let body, body["kind"] == "Status" {
@@ -130,16 +130,16 @@ public struct AuditEvent: Sendable {
     guard var object = value.object, value["metadata"]?["managedFields"] != nil else {
       return value
     }
-    object.edit("metadata") { $0["managedFields"] = nil }
+    object.editMember("metadata") { $0["managedFields"] = nil }
     return .object(object)
   }
 
   /// Returns nil if the body is not an object or patch in a supported format.
-  private static func document(_ body: Bytes, _ fields: HeaderFields) -> JSONValue? {
+  private static func decodeBody(_ body: Bytes, _ fields: HeaderFields) -> JSONValue? {
     guard !body.isEmpty else { return nil }
     do {
       if body.hasPrefix(ProtobufObject.magic) { return .object(try ProtobufObject.decode(body)) }
-      guard BodyFormat.name(in: fields)?.hasSuffix("yaml") == true else {
+      guard BodyFormat.mediaType(in: fields)?.hasSuffix("yaml") == true else {
         return try JSONValue(parsing: body)
       }
       return try YAMLDocument.documents(in: body).first?.value

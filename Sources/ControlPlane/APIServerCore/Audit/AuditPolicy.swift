@@ -37,10 +37,10 @@ public struct AuditPolicy: Equatable, Sendable {
     let verbs: [String]
     let namespaces: [String]
     let paths: [String]
-    let resources: [Resources]
+    let resources: [GroupResources]
   }
 
-  private struct Resources: Equatable, Sendable {
+  private struct GroupResources: Equatable, Sendable {
     let group: String
     let plurals: [String]
     let names: [String]
@@ -64,7 +64,7 @@ public struct AuditPolicy: Equatable, Sendable {
       guard rule.namespaces.isEmpty, rule.resources.isEmpty else { return false }
       return rule.paths.isEmpty
         || rule.paths.contains {
-          $0.removingSuffix("*").map(path.hasPrefix(bytes:)) ?? path.hasBytes(of: $0)
+          $0.removingSuffix("*").map(path.hasPrefix(bytes:)) ?? path.hasSameBytes(of: $0)
         }
     case .resource(let resource):
       return rule.paths.isEmpty
@@ -73,7 +73,7 @@ public struct AuditPolicy: Equatable, Sendable {
     }
   }
 
-  private static func matches(_ rule: Resources, _ requested: AccessAttributes.Resource) -> Bool {
+  private static func matches(_ rule: GroupResources, _ requested: AccessAttributes.ResourceAttributes) -> Bool {
     guard rule.group == "*" || rule.group == requested.group,
       rule.names.isEmpty || rule.names.contains(exactly: requested.name)
     else { return false }
@@ -98,24 +98,24 @@ public struct AuditPolicy: Equatable, Sendable {
       throw JSONFieldError(reason: "expected exactly one audit.k8s.io/v1 Policy object")
     }
     let policy = JSONField(value)
-    try policy.allow(["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
-    let shared = try policy.settings(.nothing, inheriting: Settings())
-    for field in try policy["rules"].list() { rules.append(try Self.rule(field, shared)) }
-    guard !rules.isEmpty else { throw policy["rules"].expected("at least one rule") }
+    try policy.rejectUnknownMembers(["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
+    let shared = try policy.auditSettings(.nothing, inheriting: Settings())
+    for field in try policy["rules"].list() { rules.append(try Self.parseRule(field, shared)) }
+    guard !rules.isEmpty else { throw policy["rules"].expectationError("at least one rule") }
   }
 
-  private static func rule(_ field: JSONField, _ shared: Settings) throws(JSONFieldError) -> Rule {
-    try field.allow([
+  private static func parseRule(_ field: JSONField, _ shared: Settings) throws(JSONFieldError) -> Rule {
+    try field.rejectUnknownMembers([
       "level", "users", "userGroups", "verbs", "resources", "namespaces", "nonResourceURLs",
       "omitStages", "omitManagedFields",
     ])
     let level: Level = try field["level"].enumCase(named: field["level"].value.string ?? "")
     let urls = field["nonResourceURLs"]
     let rule = try Rule(
-      settings: field.settings(level, inheriting: shared), users: field["users"].strings(),
+      settings: field.auditSettings(level, inheriting: shared), users: field["users"].strings(),
       groups: field["userGroups"].strings(), verbs: field["verbs"].strings(),
       namespaces: field["namespaces"].strings(), paths: urls.strings(),
-      resources: field["resources"].list().map(resources))
+      resources: field["resources"].list().map(parseResources))
     guard rule.paths.isEmpty || (rule.resources.isEmpty && rule.namespaces.isEmpty) else {
       throw urls.error("cannot be combined with resources or namespaces in the same rule")
     }
@@ -123,18 +123,18 @@ public struct AuditPolicy: Equatable, Sendable {
       rule.paths.allSatisfy({
         $0 == "*" || ($0.hasPrefix(bytes: "/") && !$0.dropLast().contains("*"))
       })
-    else { throw urls.expected("paths that start with / and contain * only at the end") }
+    else { throw urls.expectationError("paths that start with / and contain * only at the end") }
     return rule
   }
 
-  private static func resources(_ field: JSONField) throws(JSONFieldError) -> Resources {
-    guard field.isPresent else { throw field.expected("a mapping") }
-    try field.allow(["group", "resources", "resourceNames"])
+  private static func parseResources(_ field: JSONField) throws(JSONFieldError) -> GroupResources {
+    guard field.isPresent else { throw field.expectationError("a mapping") }
+    try field.rejectUnknownMembers(["group", "resources", "resourceNames"])
     let (plurals, names) = try (field["resources"].strings(), field["resourceNames"].strings())
     guard names.isEmpty || !plurals.isEmpty else {
       throw field["resourceNames"].error("cannot be set unless the same entry also lists resources")
     }
-    return Resources(group: field["group"].value.string ?? "", plurals: plurals, names: names)
+    return GroupResources(group: field["group"].value.string ?? "", plurals: plurals, names: names)
   }
 }
 
@@ -144,10 +144,10 @@ extension JSONField {
   ) throws(Failure) -> Choice {
     if let choice = Choice(rawValue: name) { return choice }
     let names = Choice.allCases.map(\.rawValue).joined(separator: ", ")
-    throw error("\(GoText.quoted(name)) is not one of \(names)")
+    throw error("\(GoStringFormatting.quoted(name)) is not one of \(names)")
   }
 
-  fileprivate func settings(
+  fileprivate func auditSettings(
     _ level: AuditPolicy.Level, inheriting shared: AuditPolicy.Settings
   ) throws(Failure) -> AuditPolicy.Settings {
     var settings = shared

@@ -14,30 +14,30 @@ public struct AuditRotation: Equatable, Sendable {
 
   public init() {}
 
-  public static func backup(of name: String, at time: WallTime) -> String {
-    let (stem, suffix) = split(name)
+  public static func backupName(of name: String, at time: WallTime) -> String {
+    let (stem, suffix) = splitExtension(name)
     let stamp = CivilTime(time).description.dropLast().map { $0 == ":" ? "-" : $0 }
     return "\(stem)-\(String(stamp))\(suffix)"
   }
 
   /// Returns the entries of `names` that are expired backups of the file `name`.
-  public func expired(of name: String, among names: [String], at now: WallTime) -> [String] {
-    let backups = names.compactMap { other in Self.time(of: other, name).map { (other, $0) } }
+  public func expiredBackups(of name: String, among names: [String], at now: WallTime) -> [String] {
+    let backups = names.compactMap { other in Self.backupTime(of: other, name).map { (other, $0) } }
     return backups.sorted { $0.1 > $1.1 }.enumerated().compactMap { index, backup in
       let isOld = daysMax > 0 && (now.milliseconds - backup.1.milliseconds) / 86_400_000 >= daysMax
       return isOld || (backupsMax > 0 && index >= backupsMax) ? backup.0 : nil
     }
   }
 
-  private static func time(of backup: String, _ name: String) -> WallTime? {
-    let (stem, suffix) = split(name)
+  private static func backupTime(of backup: String, _ name: String) -> WallTime? {
+    let (stem, suffix) = splitExtension(name)
     guard backup.hasPrefix(stem + "-"), backup.hasSuffix(suffix) else { return nil }
     let stamp = backup.dropFirst(stem.count + 1).dropLast(suffix.count)
     let clock = stamp.dropFirst(10).map { $0 == "-" ? ":" : $0 }
     return WallTime(rfc3339: "\(stamp.prefix(10))\(String(clock))Z")
   }
 
-  private static func split(_ name: String) -> (stem: String, suffix: String) {
+  private static func splitExtension(_ name: String) -> (stem: String, suffix: String) {
     let dot = name.lastIndex(of: ".") ?? name.endIndex
     return (String(name[..<dot]), String(name[dot...]))
   }

@@ -20,11 +20,11 @@ struct AuditTrail: Sendable {
 
   private let policy: AuditPolicy
   private var random: PRNG
-  private var records: [RequestID: Record] = [:]
+  private var records: [RequestID: RequestRecord] = [:]
   /// The new events. The owner drains them after each step.
   var events: [AuditEvent] = []
 
-  private struct Record: Sendable {
+  private struct RequestRecord: Sendable {
     var event: AuditEvent
     var isPolicyEvaluated = false
     /// The chunks of a streamed response so far, if the event includes the response.
@@ -42,12 +42,12 @@ struct AuditTrail: Sendable {
   /// logs of all servers.
   mutating func recordArrival(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
     let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
-    let auditID = given.isEmpty ? ObjectNames.uid(&random) : given
-    records[id] = Record(event: AuditEvent(auditID: auditID, request, at: time))
+    let auditID = given.isEmpty ? ObjectNames.generateUID(&random) : given
+    records[id] = RequestRecord(event: AuditEvent(auditID: auditID, request, at: time))
   }
 
   /// Records the user, annotations and authorization decision of a request so far.
-  mutating func update(_ exchange: Exchange, _ access: AccessRules) {
+  mutating func recordAuthorization(_ exchange: RequestState, _ access: RBACIndex) {
     guard let requester = exchange.requester, var record = records[exchange.id] else { return }
     if !record.isPolicyEvaluated { evaluatePolicy(&record, as: requester) }
     if record.event.settings.level != .nothing {
@@ -59,14 +59,14 @@ struct AuditTrail: Sendable {
         record.event.annotations.updateValue("allow", forKey: Self.decision) == nil
       {
         let attributes = exchange.request.auditedAttributes
-        record.event.annotations[Self.reason] = access.reason(user, may: attributes) ?? ""
+        record.event.annotations[Self.reason] = access.allowReason(user, may: attributes) ?? ""
       }
     }
     records[exchange.id] = record
   }
 
   private mutating func evaluatePolicy(
-    _ record: inout Record, as user: UserInfo, isUnauthorized: Bool = false
+    _ record: inout RequestRecord, as user: UserInfo, isUnauthorized: Bool = false
   ) {
     record.isPolicyEvaluated = true
     record.event.user = user
@@ -131,13 +131,13 @@ struct AuditTrail: Sendable {
   }
 
   /// Ends the records of all open streams when the server stops.
-  mutating func endAll(at time: WallTime) {
+  mutating func endAllRecords(at time: WallTime) {
     for id in records.keys.sorted() { recordEnd(id, at: time) }
   }
 
   /// Evaluates the policy for a request that ended before authentication finished. A certificate
   /// needs no further check.
-  private mutating func evaluatePolicyWithoutUser(_ record: inout Record, isUnauthorized: Bool) {
+  private mutating func evaluatePolicyWithoutUser(_ record: inout RequestRecord, isUnauthorized: Bool) {
     let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
     evaluatePolicy(&record, as: user, isUnauthorized: isUnauthorized)
   }

@@ -25,14 +25,14 @@ struct BootstrapToken: Sendable {
     let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
     guard let object = view[key], !object.meta.isBeingDeleted else { return nil }
     let stored = CoreV1.Secret(object)
-    func value(_ name: String) -> Bytes { stored.data[name].flatMap(Base64.decode) ?? Bytes() }
-    guard stored.type == "bootstrap.kubernetes.io/token", matchesSecret(value("token-secret")),
-      value("token-id").text == id, value("usage-bootstrap-authentication") == "true"
+    func secretValue(_ name: String) -> Bytes { stored.data[name].flatMap(Base64.decode) ?? Bytes() }
+    guard stored.type == "bootstrap.kubernetes.io/token", matchesSecret(secretValue("token-secret")),
+      secretValue("token-id").text == id, secretValue("usage-bootstrap-authentication") == "true"
     else { return nil }
-    let expiry = value("expiration").text
+    let expiry = secretValue("expiration").text
     guard expiry.isEmpty || WallTime(rfc3339: expiry).map({ now < $0 }) == true else { return nil }
-    let extra = value("auth-extra-groups").text.split(byte: ",").map(String.init)
-    guard extra.allSatisfy(Self.isExtraGroup) else { return nil }
+    let extra = secretValue("auth-extra-groups").text.split(byte: ",").map(String.init)
+    guard extra.allSatisfy(Self.isAllowedExtraGroup) else { return nil }
     return UserInfo(
       name: "system:bootstrap:\(id)",
       groups: Set(extra + [Self.group]).sorted() + [UserInfo.authenticated])
@@ -48,7 +48,7 @@ struct BootstrapToken: Sendable {
 
   /// Restricts extra groups, so that a user who can write such Secrets cannot grant arbitrary
   /// groups.
-  private static func isExtraGroup(_ name: String) -> Bool {
+  private static func isAllowedExtraGroup(_ name: String) -> Bool {
     guard name.hasPrefix(group + ":"), let last = name.utf8.last, last.isLowerOrDigit else {
       return false
     }

@@ -22,33 +22,33 @@ enum Impersonation {
     let name = fields[userField]?.text ?? ""
     let groups = fields.values(of: groupField).map(\.text)
     let uid = fields[uidField]?.text ?? ""
-    let extra = extra(fields)
+    let extra = userExtras(fields)
     guard !name.isEmpty else {
       guard !groups.isEmpty || !uid.isEmpty || !extra.isEmpty else { return requester }
-      let target = GoText.quoted(request.target)
-      throw .text(
+      let target = GoStringFormatting.quoted(request.target)
+      throw .plainText(
         500,
         "Internal Server Error: \(target): requested \(formatReferences(groups, uid, extra)) "
           + "without impersonating a user")
     }
     var user = UserInfo(name: name, uid: uid, groups: groups, extra: extra)
     if let account = user.serviceAccount {
-      try check(
+      try requirePermission(
         .init(plural: "serviceaccounts", namespace: account.namespace, name: account.name),
         requester, serving)
       if groups.isEmpty { user.groups = UserInfo.serviceAccountGroups(account.namespace) }
     } else {
-      try check(.init(plural: "users", name: name), requester, serving)
+      try requirePermission(.init(plural: "users", name: name), requester, serving)
     }
-    for group in groups { try check(.init(plural: "groups", name: group), requester, serving) }
+    for group in groups { try requirePermission(.init(plural: "groups", name: group), requester, serving) }
     if !uid.isEmpty {
-      try check(.init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
+      try requirePermission(.init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
     }
     for entry in extra {
       for value in entry.values {
-        let resource = AccessAttributes.Resource(
+        let resource = AccessAttributes.ResourceAttributes(
           group: authenticationGroup, plural: "userextras", subresource: entry.name, name: value)
-        try check(resource, requester, serving)
+        try requirePermission(resource, requester, serving)
       }
     }
     let isAnonymous = name == UserInfo.anonymous.name
@@ -61,18 +61,18 @@ enum Impersonation {
     return user
   }
 
-  private static func check(
-    _ resource: AccessAttributes.Resource, _ requester: UserInfo, _ serving: ServerContext
+  private static func requirePermission(
+    _ resource: AccessAttributes.ResourceAttributes, _ requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     let attributes = AccessAttributes(verb: "impersonate", .resource(resource))
-    guard serving.access.reason(requester, may: attributes) != nil else {
+    guard serving.access.allowReason(requester, may: attributes) != nil else {
       throw Authorization.forbidden(requester, attributes)
     }
   }
 
   /// Groups the extra values by name. One name may appear in several headers, percent-encoded and
   /// in any case.
-  private static func extra(_ fields: HeaderFields) -> [UserInfo.Extra] {
+  private static func userExtras(_ fields: HeaderFields) -> [UserInfo.Extra] {
     var values: [String: [String]] = [:]
     for field in fields where field.name.hasPrefix(extraPrefix) {
       let coded = field.name.dropFirst(extraPrefix.count).text

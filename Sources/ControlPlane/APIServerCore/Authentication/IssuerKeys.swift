@@ -8,7 +8,7 @@ import JSON
 ///
 /// The keys are fetched at startup, periodically, and when no known key verifies a token. While the
 /// issuer is unavailable, the last fetched keys remain valid.
-struct IssuerKeys: Sendable {
+struct OIDCKeyCache: Sendable {
   static let interval = Duration.seconds(60)
   /// The minimum time between two fetches, however many unknown tokens arrive.
   static let minFetchInterval = Duration.seconds(2)
@@ -41,7 +41,7 @@ struct IssuerKeys: Sendable {
     case fetching(since: Instant)
   }
 
-  enum Next: Sendable {
+  enum NextAction: Sendable {
     case send(ShellRequest)
     case done(waiting: [RequestID], failure: String?)
   }
@@ -54,10 +54,10 @@ struct IssuerKeys: Sendable {
     self.settings = settings
   }
 
-  var problems: [Problem] {
+  var problems: [OperationalProblem] {
     guard let failure, failureCount >= 2 || keys.isEmpty else { return [] }
     return [
-      Problem(
+      OperationalProblem(
         .other, "cannot fetch the signing keys of the OIDC issuer \(settings.issuer): \(failure)",
         fix: "check the issuer, --oidc-ca-file and HTTPS_PROXY; see 'keelson help authentication'")
     ]
@@ -70,7 +70,7 @@ struct IssuerKeys: Sendable {
 
   /// Caches a token that one of `signers` has signed, unless any of these keys has since been
   /// removed.
-  mutating func put(_ token: String, claims text: Bytes, signedByOneOf signers: [Bytes]) {
+  mutating func addWaitingRequest(_ token: String, claims text: Bytes, signedByOneOf signers: [Bytes]) {
     guard signers.allSatisfy(keys.contains), let json = try? JSONValue(untrusted: text),
       claims.updateValue(json, forKey: token) == nil
     else { return }
@@ -103,13 +103,13 @@ struct IssuerKeys: Sendable {
     let root =
       settings.issuer.hasSuffix(bytes: "/") ? settings.issuer.dropLast() : settings.issuer[...]
     do throws(Failure) {
-      return try get(root + "/.well-known/openid-configuration")
+      return try makeGetRequest(root + "/.well-known/openid-configuration")
     } catch {
       preconditionFailure("the issuer's URL was checked with the flags: \(error.text)")
     }
   }
 
-  mutating func handle(_ shellResponse: ShellResponse, now: Instant) -> Next {
+  mutating func handle(_ shellResponse: ShellResponse, now: Instant) -> NextAction {
     retryAfter = .zero
     if case .responded(let response) = shellResponse.outcomes.first {
       retryAfter = RetryPolicy.retryAfter(response.fields, now: WallTime(milliseconds: 0)) ?? .zero
@@ -118,8 +118,8 @@ struct IssuerKeys: Sendable {
     case .idle: preconditionFailure("nothing was asked")
     case .discovering(let since):
       do throws(Failure) {
-        if let request = try redirection(shellResponse) { return .send(request) }
-        let request = try keySetRequest(try Self.document(shellResponse))
+        if let request = try redirectRequest(shellResponse) { return .send(request) }
+        let request = try keySetRequest(try Self.parseJSONBody(shellResponse))
         state = .fetching(since: since)
         return .send(request)
       } catch {
@@ -127,8 +127,8 @@ struct IssuerKeys: Sendable {
       }
     case .fetching(let since):
       do throws(Failure) {
-        if let request = try redirection(shellResponse) { return .send(request) }
-        try replaceKeys(by: try Self.document(shellResponse))
+        if let request = try redirectRequest(shellResponse) { return .send(request) }
+        try replaceKeys(by: try Self.parseJSONBody(shellResponse))
         return finishFetch(since, nil)
       } catch {
         return finishFetch(since, error.text)
@@ -136,7 +136,7 @@ struct IssuerKeys: Sendable {
     }
   }
 
-  private mutating func finishFetch(_ since: Instant, _ failure: String?) -> Next {
+  private mutating func finishFetch(_ since: Instant, _ failure: String?) -> NextAction {
     defer { (state, lastFetchStart, waiting, requestedURLs) = (.idle, since, [], []) }
     (self.failure, failureCount) = (failure, failure == nil ? 0 : failureCount + 1)
     return .done(waiting: waiting, failure: failure)
@@ -147,9 +147,9 @@ struct IssuerKeys: Sendable {
     let named = document["issuer"]?.string ?? ""
     guard named == settings.issuer else {
       throw Failure(
-        text: "--oidc-issuer-url does not match the discovered issuer \(GoText.quoted(named))")
+        text: "--oidc-issuer-url does not match the discovered issuer \(GoStringFormatting.quoted(named))")
     }
-    return try get(document["jwks_uri"]?.string ?? "")
+    return try makeGetRequest(document["jwks_uri"]?.string ?? "")
   }
 
   private mutating func replaceKeys(by set: JSONValue) throws(Failure) {
@@ -162,7 +162,7 @@ struct IssuerKeys: Sendable {
   }
 
   /// Returns the request that follows a redirect, or nil for other responses (RFC 9110 §15.4).
-  private mutating func redirection(_ shellResponse: ShellResponse) throws(Failure) -> ShellRequest?
+  private mutating func redirectRequest(_ shellResponse: ShellResponse) throws(Failure) -> ShellRequest?
   {
     guard case .responded(let response) = shellResponse.outcomes.first,
       let last = requestedURLs.last,
@@ -172,11 +172,11 @@ struct IssuerKeys: Sendable {
     guard requestedURLs.count <= Self.redirectCountMax else {
       throw Failure(text: "stopped after \(Self.redirectCountMax) redirects")
     }
-    return try get((try? last.following(location))?.description ?? location)
+    return try makeGetRequest((try? last.resolvingLocation(location))?.description ?? location)
   }
 
-  private mutating func get(_ text: String) throws(Failure) -> ShellRequest {
-    let failure = Failure(text: "\(GoText.quoted(text)) is not a valid https URL")
+  private mutating func makeGetRequest(_ text: String) throws(Failure) -> ShellRequest {
+    let failure = Failure(text: "\(GoStringFormatting.quoted(text)) is not a valid https URL")
     guard let url = try? URL(text) else { throw failure }
     guard url.scheme == "https" else { throw failure }
     requestedURLs.append(url)
@@ -187,7 +187,7 @@ struct IssuerKeys: Sendable {
     return .call([call])
   }
 
-  private static func document(_ shellResponse: ShellResponse) throws(Failure) -> JSONValue {
+  private static func parseJSONBody(_ shellResponse: ShellResponse) throws(Failure) -> JSONValue {
     switch shellResponse.outcomes.first {
     case nil: preconditionFailure("each call has an outcome")
     case .failed(let text): throw Failure(text: text)

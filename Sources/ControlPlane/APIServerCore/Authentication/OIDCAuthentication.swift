@@ -8,8 +8,8 @@ enum OIDCAuthentication {
   private static let tokenBytesMax = 256 << 10
 
   /// Returns nil for a token that does not name this issuer.
-  static func outcome(
-    _ token: String, _ issuer: IssuerKeys, _ exchange: Exchange, now: WallTime
+  static func authenticate(
+    _ token: String, _ issuer: OIDCKeyCache, _ exchange: RequestState, now: WallTime
   ) -> TokenAuthentication.Outcome? {
     if let claims = issuer[token] {
       do throws(OIDCSettings.InvalidTokenError) {
@@ -20,12 +20,12 @@ enum OIDCAuthentication {
     }
     guard token.utf8.count <= tokenBytesMax else { return nil }
     let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    func json(_ index: Int) -> JSONValue? {
+    func decodeSegment(_ index: Int) -> JSONValue? {
       Base64.decodeURL(String(decoding: parts[index], as: UTF8.self))
         .flatMap { try? JSONValue(untrusted: $0) }
     }
-    guard parts.count == 3, json(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
-    guard let header = json(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
+    guard parts.count == 3, decodeSegment(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
+    guard let header = decodeSegment(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
     else { return .rejected(reason: "oidc: the token's algorithm is not allowed") }
     let keyID = header["kid"]?.string ?? ""
     let keys = issuer.keys.filter {

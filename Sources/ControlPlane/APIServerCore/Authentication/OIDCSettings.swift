@@ -43,8 +43,8 @@ public struct OIDCSettings: Equatable, Sendable {
     guard claims["iss"] == .string(issuer) else {
       throw InvalidTokenError("the token's issuer (iss claim) does not match --oidc-issuer-url")
     }
-    guard Self.texts(claims["aud"])?.contains(exactly: clientID) == true else {
-      throw InvalidTokenError("expected audience \(GoText.quoted(clientID))")
+    guard Self.stringList(claims["aud"])?.contains(exactly: clientID) == true else {
+      throw InvalidTokenError("expected audience \(GoStringFormatting.quoted(clientID))")
     }
     let seconds = Double(now.milliseconds) / 1000
     guard let expiry = Self.seconds(claims["exp"]), seconds < expiry else {
@@ -59,15 +59,15 @@ public struct OIDCSettings: Equatable, Sendable {
     }
     guard let name = claims[usernameClaim]?.string, !name.isEmpty else {
       throw InvalidTokenError(
-        "the token's username claim \(GoText.quoted(usernameClaim)) is missing, empty or not "
+        "the token's username claim \(GoStringFormatting.quoted(usernameClaim)) is missing, empty or not "
           + "a string")
     }
     if usernameClaim == "email", let verified = claims["email_verified"], verified != true {
       throw InvalidTokenError("email not verified")
     }
-    guard let groups = Self.texts(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
+    guard let groups = Self.stringList(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
       throw InvalidTokenError(
-        "the token's groups claim \(GoText.quoted(groupsClaim)) must be a string or a list of "
+        "the token's groups claim \(GoStringFormatting.quoted(groupsClaim)) must be a string or a list of "
           + "strings")
     }
     let prefixedGroups = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
@@ -86,7 +86,7 @@ public struct OIDCSettings: Equatable, Sendable {
   }
 
   /// Returns nil for a claim that is present but is neither a string nor a list of strings.
-  private static func texts(_ claim: JSONValue?) -> [String]? {
+  private static func stringList(_ claim: JSONValue?) -> [String]? {
     guard let claim, !claim.isNull else { return [] }
     let values = claim.array ?? [claim]
     let texts = values.compactMap(\.string)

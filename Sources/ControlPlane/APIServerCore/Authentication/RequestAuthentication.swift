@@ -7,14 +7,14 @@ import Objects
 enum RequestAuthentication {
   /// Sets the exchange's user. Returns a verdict if that first requires a shell call, or a view
   /// that contains the objects that the token names.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+  static func authenticate(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {
     let user: UserInfo
     if let certificate = exchange.request.certificate {
       user = UserInfo(certificate)
     } else if let token = bearerToken(exchange.request.fields) {
-      switch TokenAuthentication.verdict(token, serving.settings.audiences, exchange, serving) {
+      switch TokenAuthentication.authenticate(token, serving.settings.audiences, exchange, serving) {
       case .user(let found, _): user = found
       case .verdict(let verdict): return verdict
       case .rejected: throw unauthorized

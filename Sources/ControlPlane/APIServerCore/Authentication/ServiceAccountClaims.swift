@@ -14,21 +14,21 @@ struct ServiceAccountClaims: Equatable, Sendable {
   /// The token's ID (`jti`), or empty if it has none.
   var id: String
   var namespace: String
-  var account: Reference
+  var account: ObjectReference
   /// The object whose deletion invalidates the token.
-  var bound: Bound?
+  var bound: BoundObject?
   /// The node of the bound pod, as information for the token's recipient.
-  var node: Reference?
+  var node: ObjectReference?
 
-  struct Reference: Equatable, Sendable {
+  struct ObjectReference: Equatable, Sendable {
     var name: String
     var uid: String
   }
 
-  enum Bound: Equatable, Sendable {
-    case pod(Reference)
-    case secret(Reference)
-    case node(Reference)
+  enum BoundObject: Equatable, Sendable {
+    case pod(ObjectReference)
+    case secret(ObjectReference)
+    case node(ObjectReference)
   }
 
   var subject: String { UserInfo.serviceAccountName(namespace, account.name) }
@@ -39,7 +39,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
     guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
       let expires = json["exp"]?.int64, let privateClaims = json["kubernetes.io"],
       let namespace = privateClaims["namespace"]?.string, !namespace.isEmpty,
-      let account = Reference(privateClaims["serviceaccount"]), !account.uid.isEmpty
+      let account = ObjectReference(privateClaims["serviceaccount"]), !account.uid.isEmpty
     else { return nil }
     self.issuer = issuer
     audiences = json["aud"]?.string.map { [$0] } ?? (json["aud"]?.array ?? []).compactMap(\.string)
@@ -49,12 +49,12 @@ struct ServiceAccountClaims: Equatable, Sendable {
     id = json["jti"]?.string ?? ""
     self.namespace = namespace
     self.account = account
-    if let pod = Reference(privateClaims["pod"]) {
+    if let pod = ObjectReference(privateClaims["pod"]) {
       bound = .pod(pod)
-      node = Reference(privateClaims["node"])
-    } else if let secret = Reference(privateClaims["secret"]) {
+      node = ObjectReference(privateClaims["node"])
+    } else if let secret = ObjectReference(privateClaims["secret"]) {
       bound = .secret(secret)
-    } else if let node = Reference(privateClaims["node"]) {
+    } else if let node = ObjectReference(privateClaims["node"]) {
       bound = .node(node)
     }
     guard subject == self.subject else { return nil }
@@ -62,7 +62,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
 
   init(
     issuer: String, audiences: [String], from: Int64, until: Int64, id: String,
-    namespace: String, account: Reference
+    namespace: String, account: ObjectReference
   ) {
     self.issuer = issuer
     self.audiences = audiences
@@ -94,7 +94,7 @@ struct ServiceAccountClaims: Equatable, Sendable {
   }
 }
 
-extension ServiceAccountClaims.Reference {
+extension ServiceAccountClaims.ObjectReference {
   init?(_ json: JSONValue?) {
     guard let name = json?["name"]?.string, !name.isEmpty else { return nil }
     self.init(name: name, uid: json?["uid"]?.string ?? "")

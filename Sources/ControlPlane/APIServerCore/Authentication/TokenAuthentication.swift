@@ -14,12 +14,12 @@ enum TokenAuthentication {
     case verdict(HandlerAction)
   }
 
-  static func verdict(
-    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: ServerContext
+  static func authenticate(
+    _ token: String, _ audiences: [String], _ exchange: RequestState, _ serving: ServerContext
   ) -> Outcome {
-    guard serving.tokens[token] == nil, let outcome = bootstrapOrOIDC(token, exchange, serving)
+    guard serving.tokens[token] == nil, let outcome = authenticateBootstrapOrOIDC(token, exchange, serving)
     else {
-      return serviceAccount(token, audiences, exchange, serving)
+      return authenticateServiceAccount(token, audiences, exchange, serving)
     }
     guard case .user(let user, _) = outcome else { return outcome }
     // Such a token names none of the cluster's audiences, and is valid only for the API servers.
@@ -28,8 +28,8 @@ enum TokenAuthentication {
   }
 
   /// Returns nil for a token that is neither a bootstrap token nor one of the OIDC issuer's.
-  private static func bootstrapOrOIDC(
-    _ token: String, _ exchange: Exchange, _ serving: ServerContext
+  private static func authenticateBootstrapOrOIDC(
+    _ token: String, _ exchange: RequestState, _ serving: ServerContext
   ) -> Outcome? {
     if serving.settings.hasBootstrapTokens, let bootstrap = BootstrapToken(token) {
       if let user = bootstrap.user(in: serving.view, now: serving.now) {
@@ -38,12 +38,12 @@ enum TokenAuthentication {
       return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return serving.issuerKeys.flatMap {
-      OIDCAuthentication.outcome(token, $0, exchange, now: serving.now)
+      OIDCAuthentication.authenticate(token, $0, exchange, now: serving.now)
     }
   }
 
-  private static func serviceAccount(
-    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: ServerContext
+  private static func authenticateServiceAccount(
+    _ token: String, _ audiences: [String], _ exchange: RequestState, _ serving: ServerContext
   ) -> Outcome {
     let verification = ShellRequest.verify(token: token)
     guard let known = serving.tokens[token] else {
@@ -56,7 +56,7 @@ enum TokenAuthentication {
       }
     }
     switch known {
-    case .expiring(let claims): return outcome(of: claims, audiences, exchange, serving)
+    case .expiring(let claims): return validateClaims(of: claims, audiences, exchange, serving)
     case .secret(let claims):
       // Such a token names no audience, and is valid only for the API servers.
       let common = audiences.filter(serving.settings.audiences.contains(exactly:))
@@ -83,13 +83,13 @@ enum TokenAuthentication {
       && CoreV1.Secret(secret).data["token"].flatMap(Base64.decode) == Bytes(token)
   }
 
-  private static func outcome(
-    of claims: ServiceAccountClaims, _ audiences: [String], _ exchange: Exchange,
+  private static func validateClaims(
+    of claims: ServiceAccountClaims, _ audiences: [String], _ exchange: RequestState,
     _ serving: ServerContext
   ) -> Outcome {
     let now = serving.now.milliseconds / 1000
     let common = audiences.filter(claims.audiences.contains(exactly:))
-    guard claims.issuer.hasBytes(of: serving.settings.issuer) else { return .rejected() }
+    guard claims.issuer.hasSameBytes(of: serving.settings.issuer) else { return .rejected() }
     guard !common.isEmpty else {
       return .rejected(
         reason: "token audiences \(quoted(claims.audiences)) is invalid for the target audiences "
@@ -110,7 +110,7 @@ enum TokenAuthentication {
 
   /// Writes a list as Go's `%q` does.
   private static func quoted(_ texts: [String]) -> String {
-    "[" + texts.map(GoText.quoted).joined(separator: " ") + "]"
+    "[" + texts.map(GoStringFormatting.quoted).joined(separator: " ") + "]"
   }
 
   /// Whether the account and the bound object still exist, with the UIDs in the token.
@@ -130,7 +130,7 @@ enum TokenAuthentication {
   /// Whether the object exists. It counts until one minute after its deletion time, so that a
   /// terminating pod can still report its status.
   private static func exists(
-    _ reference: ServiceAccountClaims.Reference, _ kind: Kind, _ namespace: String,
+    _ reference: ServiceAccountClaims.ObjectReference, _ kind: Kind, _ namespace: String,
     in view: ClusterView, _ now: WallTime
   ) -> Bool {
     guard let object = view[ObjectKey(kind, namespace: namespace, name: reference.name)],
@@ -164,26 +164,26 @@ extension UserInfo {
   fileprivate init(_ claims: ServiceAccountClaims) {
     self.init(
       serviceAccount: claims.account.name, in: claims.namespace, uid: claims.account.uid)
-    func add(_ name: String, _ value: String) {
+    func addExtra(_ name: String, _ value: String) {
       if !value.isEmpty {
         extra.append(Extra(name: "authentication.kubernetes.io/\(name)", values: [value]))
       }
     }
-    add("credential-id", claims.id.isEmpty ? "" : "JTI=\(claims.id)")
+    addExtra("credential-id", claims.id.isEmpty ? "" : "JTI=\(claims.id)")
     var node = claims.node
-    var pod: ServiceAccountClaims.Reference?
+    var pod: ServiceAccountClaims.ObjectReference?
     switch claims.bound {
     case .pod(let bound): pod = bound
     case .node(let bound): node = bound
     case .secret, nil: break
     }
     if let node {
-      add("node-name", node.name)
-      add("node-uid", node.uid)
+      addExtra("node-name", node.name)
+      addExtra("node-uid", node.uid)
     }
     if let pod {
-      add("pod-name", pod.name)
-      add("pod-uid", pod.uid)
+      addExtra("pod-name", pod.name)
+      addExtra("pod-uid", pod.uid)
     }
   }
 }

@@ -5,7 +5,7 @@ import Registry
 
 /// The cluster's RBAC roles and bindings, indexed by subject and updated as the view changes. A
 /// decision reads only the bindings of the user.
-struct AccessRules: Sendable {
+struct RBACIndex: Sendable {
   private var rules: [ObjectKey: [PolicyRule]] = [:]
   private var clusterGrants: [Subject: [Grant]] = [:]
   /// The grants of RoleBindings, by namespace.
@@ -34,14 +34,14 @@ struct AccessRules: Sendable {
       case .role, .clusterRole:
         rules[key] = change.new.map { PolicyRule.rules(of: $0.json) }
       case .roleBinding, .clusterRoleBinding:
-        if let old = change.old { remove(old, key) }
-        if let new = change.new { add(new, key) }
+        if let old = change.old { removeBinding(old, key) }
+        if let new = change.new { addBinding(new, key) }
       default: break
       }
     }
   }
 
-  private mutating func add(_ object: StoredObject, _ key: ObjectKey) {
+  private mutating func addBinding(_ object: StoredObject, _ key: ObjectKey) {
     let binding = RBACV1.ClusterRoleBinding(object)
     let role = Self.role(of: binding, in: key.namespace)
     for (subject, text) in Self.subjects(of: binding, in: key.namespace) {
@@ -54,7 +54,7 @@ struct AccessRules: Sendable {
     }
   }
 
-  private mutating func remove(_ binding: StoredObject, _ key: ObjectKey) {
+  private mutating func removeBinding(_ binding: StoredObject, _ key: ObjectKey) {
     for (subject, _) in Self.subjects(of: .init(binding), in: key.namespace) {
       if key.kind == .clusterRoleBinding {
         clusterGrants[subject]?.removeAll { $0.binding == key }
@@ -83,14 +83,14 @@ struct AccessRules: Sendable {
     binding.subjects.compactMap { subject in
       let name = subject.name
       switch subject.kind {
-      case "User": return (.user(ExactString(name)), "User \(GoText.quoted(name))")
-      case "Group": return (.group(ExactString(name)), "Group \(GoText.quoted(name))")
+      case "User": return (.user(ExactString(name)), "User \(GoStringFormatting.quoted(name))")
+      case "Group": return (.group(ExactString(name)), "Group \(GoStringFormatting.quoted(name))")
       case "ServiceAccount":
         let accountNamespace = subject.namespace.isEmpty ? namespace : subject.namespace
         guard !accountNamespace.isEmpty else { return nil }
         return (
           .user(ExactString(UserInfo.serviceAccountName(accountNamespace, name))),
-          "ServiceAccount \(GoText.quoted("\(name)/\(accountNamespace)"))"
+          "ServiceAccount \(GoStringFormatting.quoted("\(name)/\(accountNamespace)"))"
         )
       default: return nil
       }
@@ -114,22 +114,22 @@ struct AccessRules: Sendable {
 
   /// Returns why the action is allowed, as a SubjectAccessReview reports it, or nil if it is not
   /// allowed.
-  func reason(_ user: UserInfo, may attributes: AccessAttributes) -> String? {
+  func allowReason(_ user: UserInfo, may attributes: AccessAttributes) -> String? {
     if user.isMaster { return "" }
     var found: Grant?
-    visit(user, in: attributes.namespace) { grant, rules in
+    forEachGrant(user, in: attributes.namespace) { grant, rules in
       guard rules.contains(where: { $0.allows(attributes) }) else { return true }
       found = grant
       return false
     }
-    return found.map(Self.text)
+    return found.map(Self.describe)
   }
 
   /// Returns all rules that apply to the user: first the cluster-wide rules, then those of the
   /// namespace.
   func rules(of user: UserInfo, in namespace: String) -> [PolicyRule] {
     var held = user.isMaster ? PolicyRule.everything : []
-    visit(user, in: namespace) { _, rules in
+    forEachGrant(user, in: namespace) { _, rules in
       held += rules
       return true
     }
@@ -139,7 +139,7 @@ struct AccessRules: Sendable {
   func rules(of role: ObjectKey) -> [PolicyRule]? { rules[role] }
 
   /// Calls `body` for each of the user's grants until it returns false.
-  private func visit(
+  private func forEachGrant(
     _ user: UserInfo, in namespace: String, _ body: (Grant, [PolicyRule]) -> Bool
   ) {
     let subjects =
@@ -155,12 +155,12 @@ struct AccessRules: Sendable {
     }
   }
 
-  private static func text(_ grant: Grant) -> String {
+  private static func describe(_ grant: Grant) -> String {
     let binding =
       grant.binding.kind == .clusterRoleBinding
-      ? "ClusterRoleBinding \(GoText.quoted(grant.binding.name))"
-      : "RoleBinding \(GoText.quoted("\(grant.binding.name)/\(grant.binding.namespace)"))"
-    let role = grant.role.map { "\($0.kind.name) \(GoText.quoted($0.name))" } ?? ""
+      ? "ClusterRoleBinding \(GoStringFormatting.quoted(grant.binding.name))"
+      : "RoleBinding \(GoStringFormatting.quoted("\(grant.binding.name)/\(grant.binding.namespace)"))"
+    let role = grant.role.map { "\($0.kind.name) \(GoStringFormatting.quoted($0.name))" } ?? ""
     return "RBAC: allowed by \(binding) of \(role) to \(grant.subject)"
   }
 }

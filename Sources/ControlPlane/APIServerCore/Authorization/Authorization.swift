@@ -8,8 +8,8 @@ enum Authorization {
   private static let openPaths: Set = ["/healthz", "/livez", "/readyz"]
 
   /// Marks the exchange as authorized, or throws 403.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+  static func authorize(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     if user.isMaster || openPaths.contains(exchange.info.target.path) {
@@ -17,18 +17,18 @@ enum Authorization {
       return nil
     }
     let attributes = attributes(of: exchange.info)
-    try check(user, may: attributes, serving, selector: exchange.info.target["fieldSelector"])
-    try NodeRestriction(user, serving)?.check(exchange.info)
+    try requirePermission(user, may: attributes, serving, selector: exchange.info.target["fieldSelector"])
+    try NodeRestriction(user, serving)?.admitRequest(exchange.info)
     exchange.isAuthorized = true
     return nil
   }
 
   /// Throws 403 unless the action is allowed. `selector` is the field selector of a list or watch.
-  static func check(
+  static func requirePermission(
     _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext,
     selector: String? = nil
   ) throws(APIStatus) {
-    if serving.access.reason(user, may: attributes) != nil { return }
+    if serving.access.allowReason(user, may: attributes) != nil { return }
     guard let node = user.node else { throw forbidden(user, attributes) }
     let authorizer = NodeAuthorizer(node: node, view: serving.view)
     if let reason = authorizer.denialReason(of: attributes, selector: selector) {
@@ -43,7 +43,7 @@ enum Authorization {
     if DeletedPodSearch.serves(requested) {
       return DeletedPodSearch.requiredPermission(in: requested.namespace, name: requested.name)
     }
-    var resource = AccessAttributes.Resource(
+    var resource = AccessAttributes.ResourceAttributes(
       group: requested.group, plural: requested.plural, subresource: requested.subresource,
       namespace: requested.namespace, name: requested.name)
     // A Namespace object counts as inside itself, so a RoleBinding in the namespace can grant
@@ -54,14 +54,14 @@ enum Authorization {
     if requested.name.isEmpty, [.list, .watch, .deletecollection].contains(info.verb),
       let selector = info.target["fieldSelector"]
     {
-      resource.name = name(in: selector)
+      resource.name = requiredName(in: selector)
     }
     return AccessAttributes(verb: info.verb.rawValue, .resource(resource))
   }
 
   /// Returns the single name that a field selector requires, so that a rule for that name allows
   /// the list.
-  private static func name(in selector: String) -> String {
+  private static func requiredName(in selector: String) -> String {
     for term in selector.split(byte: ",") {
       let sides = term.split(byte: "=", omittingEmptySubsequences: true)
       if sides.count == 2, sides[0] == "metadata.name" { return String(sides[1]) }
@@ -74,24 +74,24 @@ enum Authorization {
     _ user: UserInfo, _ attributes: AccessAttributes, _ reason: String = ""
   ) -> APIStatus {
     let suffix = reason.isEmpty ? "" : ": \(reason)"
-    let denial = "User \(GoText.quoted(user.name)) cannot \(attributes.verb)"
+    let denial = "User \(GoStringFormatting.quoted(user.name)) cannot \(attributes.verb)"
     switch attributes.target {
     case .path(let path):
       return APIStatus(
-        403, "Forbidden", "forbidden: \(denial) path \(GoText.quoted(path))\(suffix)",
+        403, "Forbidden", "forbidden: \(denial) path \(GoStringFormatting.quoted(path))\(suffix)",
         APIStatus.Details())
     case .resource(let resource):
       let qualified =
         resource.group.isEmpty ? resource.plural : "\(resource.plural).\(resource.group)"
       let subject =
-        resource.name.isEmpty ? qualified : "\(qualified) \(GoText.quoted(resource.name))"
+        resource.name.isEmpty ? qualified : "\(qualified) \(GoStringFormatting.quoted(resource.name))"
       let scope =
         resource.namespace.isEmpty
-        ? "at the cluster scope" : "in the namespace \(GoText.quoted(resource.namespace))"
+        ? "at the cluster scope" : "in the namespace \(GoStringFormatting.quoted(resource.namespace))"
       return APIStatus(
         403, "Forbidden",
-        "\(subject) is forbidden: \(denial) resource \(GoText.quoted(resource.qualifiedPlural)) "
-          + "in API group \(GoText.quoted(resource.group)) \(scope)\(suffix)",
+        "\(subject) is forbidden: \(denial) resource \(GoStringFormatting.quoted(resource.qualifiedPlural)) "
+          + "in API group \(GoStringFormatting.quoted(resource.group)) \(scope)\(suffix)",
         APIStatus.Details(name: resource.name, group: resource.group, kind: resource.plural))
     }
   }

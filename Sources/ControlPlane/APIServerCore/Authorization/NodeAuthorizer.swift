@@ -76,7 +76,7 @@ struct NodeAuthorizer {
 
   // MARK: - By kind
 
-  private func denialReason(ofGet verb: String, _ requested: AccessAttributes.Resource) -> String? {
+  private func denialReason(ofGet verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String? {
     guard verb == "get" else { return "can only get individual resources of this type" }
     guard requested.subresource.isEmpty else { return "cannot get subresource" }
     return denialUnlessRelated(requested)
@@ -84,7 +84,7 @@ struct NodeAuthorizer {
 
   /// Checks Leases and CSINodes, which must have the node's name. A create request has the name
   /// only in its body.
-  private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.Resource) -> String? {
+  private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String? {
     let isLease = requested.plural == "leases"
     let (one, what) = isLease ? ("a node lease", "node lease") : ("a CSINode", "CSINode")
     guard ["get", "create", "update", "patch", "delete"].contains(verb) else {
@@ -100,7 +100,7 @@ struct NodeAuthorizer {
     return nil
   }
 
-  private func denialReason(ofNode verb: String, _ requested: AccessAttributes.Resource) -> String?
+  private func denialReason(ofNode verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String?
   {
     switch (requested.subresource, verb) {
     case ("", "create"), ("", "update"), ("", "patch"), ("status", "update"), ("status", "patch"):
@@ -115,7 +115,7 @@ struct NodeAuthorizer {
   }
 
   private func denialReason(
-    ofPod verb: String, _ requested: AccessAttributes.Resource, selector: String?
+    ofPod verb: String, _ requested: AccessAttributes.ResourceAttributes, selector: String?
   ) -> String? {
     switch (requested.subresource, verb) {
     case ("", "get"): return denialReason(ofGet: verb, requested)
@@ -134,18 +134,18 @@ struct NodeAuthorizer {
 
   private func selectedNode(_ selector: String?, of kind: Kind = .pod) -> String? {
     guard let selector else { return nil }
-    return try? FieldSelector(parsing: selector, of: kind).required("spec.nodeName", of: kind)
+    return try? FieldSelector(parsing: selector, of: kind).requiredValue("spec.nodeName", of: kind)
   }
 
   // MARK: - Objects that the node's pods use
 
-  private func denialUnlessRelated(_ requested: AccessAttributes.Resource) -> String? {
+  private func denialUnlessRelated(_ requested: AccessAttributes.ResourceAttributes) -> String? {
     guard !requested.name.isEmpty else { return "No Object name found" }
-    if isRelated(requested) { return nil }
+    if isRelatedToNode(requested) { return nil }
     return "no relationship found between node '\(node)' and this object"
   }
 
-  private func isRelated(_ requested: AccessAttributes.Resource) -> Bool {
+  private func isRelatedToNode(_ requested: AccessAttributes.ResourceAttributes) -> Bool {
     switch requested.plural {
     case "pods":
       let key = ObjectKey(.pod, namespace: requested.namespace, name: requested.name)
@@ -157,18 +157,18 @@ struct NodeAuthorizer {
       let volume = view[ObjectKey(.persistentVolume, name: requested.name)]
       guard let claim = volume.map(CoreV1.PersistentVolume.init)?.spec.claimRef, !claim.name.isEmpty
       else { return false }
-      return uses(in: claim.namespace) { $0.claims.contains(claim.name) }
+      return hasMatchingPod(in: claim.namespace) { $0.claims.contains(claim.name) }
     case "secrets":
-      return uses(in: requested.namespace) { $0.secrets.contains(requested.name) }
+      return hasMatchingPod(in: requested.namespace) { $0.secrets.contains(requested.name) }
         || volumes.contains {
           VolumeSecrets.isReferenced(requested.namespace, requested.name, in: $0)
         }
     case "configmaps":
-      return uses(in: requested.namespace) { $0.configMaps.contains(requested.name) }
+      return hasMatchingPod(in: requested.namespace) { $0.configMaps.contains(requested.name) }
     case "persistentvolumeclaims":
-      return uses(in: requested.namespace) { $0.claims.contains(requested.name) }
+      return hasMatchingPod(in: requested.namespace) { $0.claims.contains(requested.name) }
     case "serviceaccounts":
-      return uses(in: requested.namespace) { $0.serviceAccount == requested.name }
+      return hasMatchingPod(in: requested.namespace) { $0.serviceAccount == requested.name }
     default: return false
     }
   }
@@ -179,7 +179,7 @@ struct NodeAuthorizer {
     view.pods(onNode: node).filter { $0.meta.annotations[NodeRestriction.mirrorKey] == nil }
   }
 
-  private func uses(in namespace: String, _ body: (PodReferences) -> Bool) -> Bool {
+  private func hasMatchingPod(in namespace: String, _ body: (PodReferences) -> Bool) -> Bool {
     guard !namespace.isEmpty else { return false }
     return pods.contains {
       $0.meta.namespace == namespace && body(PodReferences(of: CoreV1.Pod($0)))
@@ -189,7 +189,7 @@ struct NodeAuthorizer {
   /// The PersistentVolumes that are bound to the claims of the node's pods.
   private var volumes: [CoreV1.PersistentVolume] {
     pods.flatMap { pod in
-      PodReferences.claims(of: CoreV1.Pod(pod)).sorted().compactMap {
+      PodReferences.claimNames(of: CoreV1.Pod(pod)).sorted().compactMap {
         name -> CoreV1.PersistentVolume? in
         let namespace = pod.meta.namespace
         let claim = view[ObjectKey(.persistentVolumeClaim, namespace: namespace, name: name)]

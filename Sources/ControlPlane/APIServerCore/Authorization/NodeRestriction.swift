@@ -21,7 +21,7 @@ struct NodeRestriction {
   // MARK: - Ownership
 
   /// Throws 403 for a request on another node's Node or pod. The handler reports missing objects.
-  func check(_ info: RequestInfo) throws(APIStatus) {
+  func admitRequest(_ info: RequestInfo) throws(APIStatus) {
     guard let requested = info.resource, requested.group.isEmpty, !requested.name.isEmpty else {
       return
     }
@@ -32,19 +32,19 @@ struct NodeRestriction {
         .node, requested.name,
         "node \"\(node)\" is not allowed to modify node \"\(requested.name)\"")
     case ("pods", "", .delete):
-      try checkPod(
+      try requirePodOnNode(
         requested, "node \"\(node)\" can only delete pods with spec.nodeName set to itself")
     case ("pods", "status", .update), ("pods", "status", .patch):
-      try checkPod(
+      try requirePodOnNode(
         requested,
         "node \"\(node)\" can only update pod status for pods with spec.nodeName set to itself")
     case ("pods", "eviction", .create):
-      try checkPod(requested, "node \(node) can only evict pods with spec.nodeName set to itself")
+      try requirePodOnNode(requested, "node \(node) can only evict pods with spec.nodeName set to itself")
     default: break
     }
   }
 
-  private func checkPod(
+  private func requirePodOnNode(
     _ requested: RequestInfo.ResourceRequest, _ reason: String
   ) throws(APIStatus) {
     guard !requested.namespace.isEmpty,
@@ -107,7 +107,7 @@ struct NodeRestriction {
   }
 
   /// Throws 403 if the transaction makes changes that the node may not make.
-  func check(_ transaction: ObjectTransaction) throws(APIStatus) {
+  func admitTransaction(_ transaction: ObjectTransaction) throws(APIStatus) {
     for written in transaction.writtenObjects {
       let (key, old) = (written.key, view[written.key]?.json)
       switch key.kind {
@@ -153,7 +153,7 @@ struct NodeRestriction {
     }
     let (labels, before) = (json.metadata.labels.json, old?.metadata.labels.json ?? JSONObject())
     let changed = Set((labels.members + before.members).map(\.name)).filter {
-      labels[$0] != before[$0] && NodeLabels.isRestricted($0)
+      labels[$0] != before[$0] && NodeLabelRestrictions.isRestricted($0)
     }
     guard !changed.isEmpty else { return }
     let verb = old == nil ? "set the following" : "modify"
@@ -184,7 +184,7 @@ struct NodeRestriction {
 
   /// Throws 403 unless the token is bound to one of the node's pods. `uid` is the pod UID in the
   /// request.
-  func check(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
+  func requireTokenBinding(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
     guard case .pod? = claims.bound else {
       throw forbidden(
         .serviceAccount, claims.account.name, "node requested token not bound to a pod")
@@ -219,7 +219,7 @@ struct NodeRestriction {
       throw forbidden(
         .serviceAccount, claims.account.name,
         "no volume of the pod requests a service account token "
-          + "with the audience \(GoText.quoted(audience))")
+          + "with the audience \(GoStringFormatting.quoted(audience))")
     }
   }
 

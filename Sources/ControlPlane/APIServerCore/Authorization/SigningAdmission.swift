@@ -12,24 +12,24 @@ struct SigningAdmission {
   let serving: ServerContext
 
   /// Throws 403. `object` is the request as it would be written.
-  func check(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus) {
+  func admitWrite(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus) {
     let request = SigningRequest(object)
     let reason =
       if let old = serving.view[key] {
-        rejection(ofChanging: SigningRequest(old.json), to: request, aspect)
+        rejectionReason(ofChanging: SigningRequest(old.json), to: request, aspect)
       } else {
-        rejection(ofNew: request)
+        rejectionReason(ofNew: request)
       }
     if let reason { throw APIStatus(.forbidden(key.kind, name: key.name, reason: reason)) }
   }
 
-  private func rejection(ofNew request: SigningRequest) -> String? {
+  private func rejectionReason(ofNew request: SigningRequest) -> String? {
     switch request.signer {
     case .client:
-      guard request.names()?.organizations.contains("system:masters") == true else { return nil }
+      guard request.requestedNames()?.organizations.contains("system:masters") == true else { return nil }
       return "use of \(request.signerName) signer with system:masters group is not allowed"
     case .nodeClient, .nodeServing:
-      guard user.node != nil, request.names()?.commonName.hasBytes(of: user.name) != true else {
+      guard user.node != nil, request.requestedNames()?.commonName.hasSameBytes(of: user.name) != true else {
         return nil
       }
       return "can only create a node CSR with CN=\(user.name)"
@@ -37,7 +37,7 @@ struct SigningAdmission {
     }
   }
 
-  private func rejection(
+  private func rejectionReason(
     ofChanging old: SigningRequest, to new: SigningRequest, _ aspect: ObjectAspect
   ) -> String? {
     guard
@@ -46,12 +46,12 @@ struct SigningAdmission {
     let verb = aspect == .approval ? "approve" : "sign"
     let domainWildcard = "\(old.signerName.prefix { $0 != "/" })/*"
     let isPermitted = [old.signerName, domainWildcard].contains { name in
-      let signer = AccessAttributes.Resource(
+      let signer = AccessAttributes.ResourceAttributes(
         group: Kind.certificateSigningRequest.group, plural: "signers", name: name)
-      return serving.access.reason(user, may: AccessAttributes(verb: verb, .resource(signer)))
+      return serving.access.allowReason(user, may: AccessAttributes(verb: verb, .resource(signer)))
         != nil
     }
     guard !isPermitted else { return nil }
-    return "user not permitted to \(verb) requests with signerName \(GoText.quoted(old.signerName))"
+    return "user not permitted to \(verb) requests with signerName \(GoStringFormatting.quoted(old.signerName))"
   }
 }

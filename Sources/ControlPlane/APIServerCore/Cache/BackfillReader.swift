@@ -13,7 +13,7 @@ struct BackfillReader: Sendable {
   let end: Int64
   /// The changes that were read so far, up to `informer.revision`.
   private(set) var window: ChangeWindow
-  private(set) var informer = Informer(Collection.registry.prefix)
+  private(set) var informer = Informer(KeyCollection.registry.prefix)
   /// The latest loaded version of each object, which is usually the old version in its next change.
   private var versions: [ObjectKey: PastChange.Version] = [:]
   /// Quotas that changed at `end`.
@@ -60,7 +60,7 @@ struct BackfillReader: Sendable {
     }
   }
 
-  mutating func due(_ now: Instant) -> Informer.Action? { informer.dueAction(now: now) }
+  mutating func dueAction(_ now: Instant) -> Informer.Action? { informer.dueAction(now: now) }
 
   /// Returns the stored version of the object, or nil if it cannot be decoded.
   private mutating func version(

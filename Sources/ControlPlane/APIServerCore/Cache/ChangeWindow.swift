@@ -15,13 +15,13 @@ final class PastChange: Sendable {
   struct Version: Sendable {
     let value: Bytes
     /// Most changes are never matched against a selector, and so need not be parsed.
-    private let deferredAttributes: Deferred<SelectableAttributes>
+    private let deferredAttributes: LazilyComputed<SelectableAttributes>
 
     var attributes: SelectableAttributes { deferredAttributes.value }
 
     init(_ object: StoredObject, _ selectable: SelectableFields) {
       value = object.value ?? object.json.bytes
-      deferredAttributes = Deferred { SelectableAttributes(object, selectable) }
+      deferredAttributes = LazilyComputed { SelectableAttributes(object, selectable) }
     }
   }
 
@@ -123,7 +123,7 @@ struct ChangeWindow: Sendable {
 
   /// Returns the number of the first change after `revision`, or nil if some later changes have
   /// been evicted.
-  func number(after revision: Int64) -> Int? {
+  func firstChangeNumber(after revision: Int64) -> Int? {
     guard revision >= startRevision else { return nil }
     var (low, high) = (0, changes.count)
     while low < high {
@@ -140,7 +140,7 @@ struct ChangeWindow: Sendable {
   /// disconnected between these events knows the revision but has missed some of them. So all of
   /// them are sent again, even by a server that started at that revision.
   func resumePoint(after revision: Int64, of kind: Kind) -> (number: Int, after: Int64)? {
-    guard let number = number(after: revision) else { return nil }
+    guard let number = firstChangeNumber(after: revision) else { return nil }
     guard kind == .resourceQuota else { return (number, revision) }
     var start = number
     let evicted = revision == startRevision ? evictedQuotaChanges : 0

@@ -33,7 +33,7 @@ struct InitialList: Sendable {
   /// Whether all pages have arrived and their objects are in the view.
   var isComplete: Bool { hasLastPage && nextExpectedPage == nextNumber }
 
-  mutating func page(
+  mutating func makePage(
     _ values: [KeyValue], isLast: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) -> ListedPage {
     hasLastPage = isLast
@@ -64,12 +64,12 @@ public struct ListedPage: Sendable {
 
   /// Checks the syntax of each value and extracts the object's UID, owners and node. The JSON is
   /// fully parsed on first access. This is most of the work at startup, and any thread may do it.
-  public func objects() -> PageObjects {
+  public func decodeObjects() -> PageObjects {
     var objects: [StoredObject] = []
     var unreadable: [UnreadableKey] = []
     objects.reserveCapacity(values.count)
     for value in values {
-      do throws(UndecodableObject) {
+      do throws(UndecodableObjectError) {
         objects.append(
           try StoredObject.decodingLazily(value, asText: WatchCache.kindsAsText, sharing: subtrees))
       } catch {

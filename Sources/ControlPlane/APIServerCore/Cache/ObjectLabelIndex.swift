@@ -14,9 +14,9 @@ struct ObjectLabelIndex: Sendable {
   private static let ageMin = Duration.seconds(60)
 
   /// The oldest column comes first.
-  private var columns: [Column] = []
+  private var columns: [LabelIndex] = []
 
-  private struct Column: Sendable {
+  private struct LabelIndex: Sendable {
     let kind: Kind
     let label: String
     let createdAt: Instant
@@ -52,8 +52,8 @@ struct ObjectLabelIndex: Sendable {
     guard !columns.isEmpty else { return nil }
     var fewest: ArraySlice<StoredObject>?
     for (label, values) in scope.selector.labels.requiredValues {
-      guard let column = column(scope.kind, label), column.filledUpTo == nil else { continue }
-      let groups = values.map { (column.objects[$0] ?? [])[...].having(prefix: scope.prefix) }
+      guard let column = labelIndex(scope.kind, label), column.filledUpTo == nil else { continue }
+      let groups = values.map { (column.objects[$0] ?? [])[...].objectsWithKey(prefix: scope.prefix) }
       let count = groups.reduce(0) { $0 + $1.count }
       guard count < fewest?.count ?? .max else { continue }
       if groups.count == 1 {
@@ -68,16 +68,16 @@ struct ObjectLabelIndex: Sendable {
   /// Starts indexing one more label of a scope whose list had to scan many objects.
   mutating func requestIndex(_ scope: ObjectScope, now: Instant) {
     let labels = scope.selector.labels.requiredValues.map(\.key)
-    guard !isDue, let label = labels.first(where: { column(scope.kind, $0) == nil }) else { return }
+    guard !isDue, let label = labels.first(where: { labelIndex(scope.kind, $0) == nil }) else { return }
     if columns.count == Self.columnCountMax {
       guard now - columns[0].createdAt >= Self.ageMin else { return }
       columns.removeFirst()
     }
-    columns.append(Column(kind: scope.kind, label: label, createdAt: now))
+    columns.append(LabelIndex(kind: scope.kind, label: label, createdAt: now))
   }
 
   /// Indexes one slice of the view's objects.
-  mutating func fillSlice(from view: ClusterView) {
+  mutating func indexNextSlice(from view: ClusterView) {
     guard let index = columns.firstIndex(where: { $0.filledUpTo != nil }),
       let last = columns[index].filledUpTo
     else { return }
@@ -99,7 +99,7 @@ struct ObjectLabelIndex: Sendable {
     }
   }
 
-  private func column(_ kind: Kind, _ label: String) -> Column? {
+  private func labelIndex(_ kind: Kind, _ label: String) -> LabelIndex? {
     columns.first { $0.kind == kind && $0.label == label }
   }
 }
@@ -109,7 +109,7 @@ extension ArraySlice<StoredObject> {
   /// Returns the index of the first object whose key is greater.
   func index(after key: Bytes) -> Int { partitionPoint { $0 <= key } }
 
-  fileprivate func having(prefix: String) -> ArraySlice<StoredObject> {
+  fileprivate func objectsWithKey(prefix: String) -> ArraySlice<StoredObject> {
     let prefix = Bytes(prefix)
     let rest = self[index(after: prefix)...]
     return rest[..<rest.partitionPoint { $0.hasPrefix(prefix) }]

@@ -8,7 +8,7 @@ import Schemas
 extension UnreadableKeys {
   /// Handles an authorized request that depends on an unreadable key: deletes the key for a delete
   /// request, and throws 500 otherwise. Returns nil for all other requests.
-  func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) -> HandlerAction? {
+  func handleRequest(_ exchange: RequestState, _ serving: ServerContext) throws(APIStatus) -> HandlerAction? {
     guard count > 0, let requested = exchange.info.resource else { return nil }
     let definition = ObjectKey(
       .customResourceDefinition, name: "\(requested.plural).\(requested.group)")
@@ -36,27 +36,27 @@ extension UnreadableKeys {
       let scope = ObjectScope(
         kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
       let name = options.selector.fields.name
-      needed = objects { scope.covers($0) && $0.name.hasBytes(of: name ?? $0.name) }
+      needed = matchingEntries { scope.covers($0) && $0.name.hasSameBytes(of: name ?? $0.name) }
     }
     if [.create, .update, .patch, .delete, .deletecollection].contains(verb) {
-      needed += objects { Self.admission(of: key, verb, reads: $0) }
+      needed += matchingEntries { Self.isReadByAdmission(of: key, verb, reads: $0) }
     }
     if requested.subresource == "eviction" {
-      needed += objects { $0.kind == .podDisruptionBudget && $0.namespace == key.namespace }
+      needed += matchingEntries { $0.kind == .podDisruptionBudget && $0.namespace == key.namespace }
     }
     guard needed.isEmpty else { throw .unreadable(needed) }
     return nil
   }
 
   /// Throws if a transaction requires that an unreadable key does not exist or is unchanged.
-  func check(_ transaction: ObjectTransaction) throws(APIStatus) {
+  func requireNoUnreadableKeys(_ transaction: ObjectTransaction) throws(APIStatus) {
     guard count > 0 else { return }
     let needed = transaction.compares.compactMap { self[$0.key] }
     guard needed.isEmpty else { throw .unreadable(needed) }
   }
 
   /// Whether `other` could restrict a write of `key`. If it is unreadable, the write must fail.
-  private static func admission(of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey)
+  private static func isReadByAdmission(of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey)
     -> Bool
   {
     if AdmissionRules.isConfiguration(other.kind) {
@@ -70,7 +70,7 @@ extension UnreadableKeys {
   /// Deletes the key immediately. Finalizers and admission do not apply, because they need the
   /// object.
   private func delete(
-    _ entry: UnreadableKey, at key: ObjectKey, _ exchange: Exchange, _ serving: ServerContext
+    _ entry: UnreadableKey, at key: ObjectKey, _ exchange: RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     // Neither the UID nor the node of the object can be verified.
@@ -85,7 +85,7 @@ extension UnreadableKeys {
       "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
       "details": details.json,
     ]
-    let response = Representation.plain.response(.ok, json: Bytes(status.text()))
+    let response = ResponseFormat.plain.response(.ok, json: Bytes(status.text()))
     if request.isDryRun { return exchange.isFresh ? .respond(response) : .refresh }
     let transaction = ObjectTransaction(
       compares: [.init(key: entry.key, modRevision: entry.modRevision)],

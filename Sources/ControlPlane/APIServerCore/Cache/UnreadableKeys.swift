@@ -12,7 +12,7 @@ struct UnreadableKey: Sendable {
   let modRevision: Int64
   let reason: String
 
-  init(_ value: KeyValue, _ error: UndecodableObject) {
+  init(_ value: KeyValue, _ error: UndecodableObjectError) {
     // A slice would keep the store's whole response in memory.
     key = Bytes(value.key.array)
     object = if case .object(let object)? = StoreKey(value.key) { object } else { nil }
@@ -37,7 +37,7 @@ struct UnreadableKeys: Sendable {
   }
 
   /// Returns the entries with a valid key that matches, sorted by key.
-  func objects(where matches: (ObjectKey) -> Bool) -> [UnreadableKey] {
+  func matchingEntries(where matches: (ObjectKey) -> Bool) -> [UnreadableKey] {
     entries.values.filter { $0.object.map(matches) ?? false }.sorted { $0.key < $1.key }
   }
 }

@@ -39,7 +39,7 @@ struct WatchCache: Sendable {
   private var newlyUnreadable: [UnreadableKey] = []
   private let crashContext: CrashContext
   private let limits: Limits
-  private var informer = Informer(Collection.registry.prefix)
+  private var informer = Informer(KeyCollection.registry.prefix)
   /// Nil once the past changes are loaded.
   private var past: BackfillReader?
   /// The JSON subtrees that the view's objects share.
@@ -86,7 +86,7 @@ struct WatchCache: Sendable {
 
   // MARK: - Listing and watching
 
-  mutating func beginListing() -> Action? { action(informer.startListing()) }
+  mutating func beginListing() -> Action? { translateInformerAction(informer.startListing()) }
 
   mutating func startWatch(_ watch: StoreWatchID) -> WatchCreateRequest {
     informer.startWatch(watch)
@@ -94,28 +94,28 @@ struct WatchCache: Sendable {
 
   mutating func handle(list result: StoreResult, now: Instant, random: inout PRNG) -> Action? {
     let next = informer.handle(result, now: now, random: &random)
-    guard case .range(let page) = result else { return action(next) }
-    return action(next, after: page.kvs)
+    guard case .range(let page) = result else { return translateInformerAction(next) }
+    return translateInformerAction(next, after: page.kvs)
   }
 
-  mutating func handle(_ delivery: StoreDelivery, now: Instant, random: inout PRNG) -> Action? {
-    action(informer.handle(delivery, now: now, random: &random))
+  mutating func handle(_ delivery: StoreWatchDelivery, now: Instant, random: inout PRNG) -> Action? {
+    translateInformerAction(informer.handle(delivery, now: now, random: &random))
   }
 
   /// Returns the actions whose timers have expired.
-  mutating func due(_ now: Instant) -> [Action] {
-    [informer.dueAction(now: now), past?.due(now)].compactMap { $0.flatMap { action($0) } }
+  mutating func dueActions(_ now: Instant) -> [Action] {
+    [informer.dueAction(now: now), past?.dueAction(now)].compactMap { $0.flatMap { translateInformerAction($0) } }
   }
 
-  private mutating func action(_ next: Informer.Action, after page: [KeyValue] = []) -> Action? {
+  private mutating func translateInformerAction(_ next: Informer.Action, after page: [KeyValue] = []) -> Action? {
     switch next {
     case .list(let request) where request.revision == 0:
       initialList = initialList.map { InitialList(after: $0) }
       return .list(request, nil)
     case .list(let request):
-      return .list(request, initialList?.page(page, isLast: false, sharing: subtrees))
+      return .list(request, initialList?.makePage(page, isLast: false, sharing: subtrees))
     case .listed(let found):
-      if let last = initialList?.page(found, isLast: true, sharing: subtrees) {
+      if let last = initialList?.makePage(found, isLast: true, sharing: subtrees) {
         return .decodeObjects(last)
       }
       // In the order of the keys, as the store lists them.
@@ -132,13 +132,13 @@ struct WatchCache: Sendable {
   }
 
   /// Adds a decoded page. Returns nil until the initial list is complete.
-  mutating func handle(_ page: PageObjects) -> Update? {
+  mutating func addPage(_ page: PageObjects) -> Update? {
     initialList?.add(page)
     guard let first = initialList, first.isComplete else { return nil }
     initialList = nil
     informer.accumulatesPages = true
     view = first.view
-    for entry in first.unreadable { record(entry) }
+    for entry in first.unreadable { recordUnreadable(entry) }
     return restartWindow(first.changes)
   }
 
@@ -147,7 +147,7 @@ struct WatchCache: Sendable {
     return Update(changes: changes, isRelist: true)
   }
 
-  mutating func fillLabelIndex() { labels.fillSlice(from: view) }
+  mutating func fillLabelIndex() { labels.indexNextSlice(from: view) }
 
   /// Records that a request is waiting for this revision, which the store has reached.
   mutating func requestRevision(_ revision: Int64) { informer.requireRevision(revision) }
@@ -166,10 +166,10 @@ struct WatchCache: Sendable {
 
   /// Starts loading the changes before the view's revision. Returns nil if there are none.
   mutating func startBackfill(_ watch: StoreWatchID) -> WatchCreateRequest? {
-    backfill(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
+    backfillRequest(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
   }
 
-  private mutating func backfill(
+  private mutating func backfillRequest(
     after revision: Int64, _ watch: StoreWatchID
   ) -> WatchCreateRequest? {
     let request = past?.begin(after: revision, watch)
@@ -191,7 +191,7 @@ struct WatchCache: Sendable {
   /// `watch` is the ID for a new watch, in case the oldest changes were compacted and the rest must
   /// be loaded.
   mutating func handle(
-    past delivery: StoreDelivery, watch: StoreWatchID, now: Instant
+    past delivery: StoreWatchDelivery, watch: StoreWatchID, now: Instant
   ) -> WatchCreateRequest? {
     switch delivery {
     case .events(let revision, let events):
@@ -200,7 +200,7 @@ struct WatchCache: Sendable {
       return nil
     // A compaction keeps the state at `oldest` but not the one before it, so previous values are
     // available only from the next revision.
-    case .compacted(let oldest): return backfill(after: oldest, watch)
+    case .compacted(let oldest): return backfillRequest(after: oldest, watch)
     case .ended:
       past = nil
       return nil
@@ -217,7 +217,7 @@ struct WatchCache: Sendable {
     return newlyUnreadable
   }
 
-  private mutating func record(_ entry: UnreadableKey) {
+  private mutating func recordUnreadable(_ entry: UnreadableKey) {
     unreadable[entry.key] = entry
     newlyUnreadable.append(entry)
   }
@@ -230,14 +230,14 @@ struct WatchCache: Sendable {
       crashContext.set("key", change.key.text)
       unreadable[change.key] = nil
       if let value = change.value {
-        do throws(UndecodableObject) {
+        do throws(UndecodableObjectError) {
           // Most versions are only sent on as text, and so are never parsed.
           let new = try StoredObject.decodingLazily(
             value, asText: Self.kindsAsText, sharing: subtrees)
           let old = view.put(new)
           applied.append(ObjectChange(revision: new.modRevision, old: old, new: new))
         } catch {
-          record(UnreadableKey(value, error))
+          recordUnreadable(UnreadableKey(value, error))
         }
         continue
       }

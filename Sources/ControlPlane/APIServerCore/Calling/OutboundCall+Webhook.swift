@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// The error for a failed webhook call.
-struct UnreachableWebhook: Error, Equatable {
+struct WebhookCallError: Error, Equatable {
   /// The message, in the format of Go's client: `Post "https://...": service "a" not found`.
   let text: String
 }
@@ -14,7 +14,7 @@ extension OutboundCall {
   /// Creates the POST request to the webhook in `clientConfig`. The caller adds the body.
   init(
     clientConfig: JSONObject, timeoutSeconds: Int64, in view: ClusterView, random: inout PRNG
-  ) throws(UnreachableWebhook) {
+  ) throws(WebhookCallError) {
     let seconds = min(max(timeoutSeconds, 1), 30)
     let query = "?timeout=\(seconds)s"
     if let service = clientConfig["service"]?.object {
@@ -29,17 +29,17 @@ extension OutboundCall {
       do {
         (address, port) = try reference.endpoint(in: view, random: &random)
       } catch {
-        throw UnreachableWebhook(text: "Post \"\(named)\": \(error.text)")
+        throw WebhookCallError(text: "Post \"\(named)\": \(error.text)")
       }
       servicePort = reference.port
     } else {
-      let url = try Self.url(clientConfig["url"]?.string ?? "")
+      let url = try Self.parseWebhookURL(clientConfig["url"]?.string ?? "")
       self.init(
         host: url.host, port: Int(url.port ?? 443),
         target: (url.path.isEmpty ? "/" : url.path) + query)
     }
     guard let bundle = Base64.decode(clientConfig["caBundle"]?.string ?? "") else {
-      throw UnreachableWebhook(text: "unable to load root certificates: caBundle is not base64")
+      throw WebhookCallError(text: "unable to load root certificates: caBundle is not base64")
     }
     caBundle = bundle
     timeout = .seconds(seconds)
@@ -55,16 +55,16 @@ extension OutboundCall {
   }
 
   /// Returns the body of a successful response. Otherwise throws an error with client-go's message.
-  func body(of outcome: Outcome) throws(UnreachableWebhook) -> Bytes {
+  func body(of outcome: Outcome) throws(WebhookCallError) -> Bytes {
     switch outcome {
-    case .failed(let reason): throw UnreachableWebhook(text: "Post \"\(url)\": \(reason)")
+    case .failed(let reason): throw WebhookCallError(text: "Post \"\(url)\": \(reason)")
     case .responded(let response):
       let code = Int(response.status.rawValue)
       guard (200...206).contains(code) else {
-        throw UnreachableWebhook(text: Self.text(ofFailure: response))
+        throw WebhookCallError(text: Self.errorMessage(ofFailure: response))
       }
       guard !response.body.isEmpty else {
-        throw UnreachableWebhook(
+        throw WebhookCallError(
           text: "0-length response with status code: \(code) and content type: "
             + (response.fields["content-type"]?.text ?? ""))
       }
@@ -75,7 +75,7 @@ extension OutboundCall {
   /// client-go quotes at most this much of an error page.
   private static let quotedBytesMax = 2048
 
-  private static func text(ofFailure response: APIResponse) -> String {
+  private static func errorMessage(ofFailure response: APIResponse) -> String {
     let isText = response.fields["content-type"]?.text.hasPrefix("text/") ?? true
     let page = isText ? response.body.prefix(quotedBytesMax).text : "unknown"
     let message = page.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -87,15 +87,15 @@ extension OutboundCall {
     case 405: "the server does not allow this method on the requested resource"
     case 503: "the server is currently unable to handle the request"
     case 500...:
-      "an error on the server (\(GoText.quoted(message))) has prevented the request from succeeding"
+      "an error on the server (\(GoStringFormatting.quoted(message))) has prevented the request from succeeding"
     case let code:
       "the server responded with the status code \(code) but did not return more information"
     }
   }
 
-  private static func url(_ text: String) throws(UnreachableWebhook) -> URL {
-    let invalidURL = UnreachableWebhook(
-      text: "\(GoText.quoted(text)) is not a URL of the form https://host[/path]")
+  private static func parseWebhookURL(_ text: String) throws(WebhookCallError) -> URL {
+    let invalidURL = WebhookCallError(
+      text: "\(GoStringFormatting.quoted(text)) is not a URL of the form https://host[/path]")
     guard let url = try? URL(text) else { throw invalidURL }
     guard url.scheme == "https" else { throw invalidURL }
     return url

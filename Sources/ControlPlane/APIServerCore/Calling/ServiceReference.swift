@@ -22,10 +22,10 @@ struct ServiceReference: Equatable, Sendable {
   /// authenticates the server, and only an administrator can set its CA.
   func endpoint(
     in view: ClusterView, random: inout PRNG
-  ) throws(UnreachableWebhook) -> (address: String, port: Int) {
+  ) throws(WebhookCallError) -> (address: String, port: Int) {
     guard !namespace.isEmpty, !name.isEmpty,
       let service = view[ObjectKey(.service, namespace: namespace, name: name)]
-    else { throw UnreachableWebhook(text: "service \(GoText.quoted(name)) not found") }
+    else { throw WebhookCallError(text: "service \(GoStringFormatting.quoted(name)) not found") }
     let spec = CoreV1.Service(service).spec
     if spec.type == "ExternalName" { return (spec.externalName, port) }
     guard
@@ -33,28 +33,28 @@ struct ServiceReference: Equatable, Sendable {
         $0.port == port && ["", "TCP"].contains($0.protocol)
       })?.name
     else {
-      throw UnreachableWebhook(
-        text: "no service port \(port) found for service \(GoText.quoted(name))")
+      throw WebhookCallError(
+        text: "no service port \(port) found for service \(GoStringFormatting.quoted(name))")
     }
-    var found = listedEndpoints(at: portName, in: view)
-    if found.isEmpty { found = slicedEndpoints(at: portName, in: view) }
+    var found = endpointsFromEndpointsObject(at: portName, in: view)
+    if found.isEmpty { found = endpointsFromSlices(at: portName, in: view) }
     guard !found.isEmpty else {
-      throw UnreachableWebhook(text: "no endpoints available for service \(GoText.quoted(name))")
+      throw WebhookCallError(text: "no endpoints available for service \(GoStringFormatting.quoted(name))")
     }
-    return found[random.below(found.count)]
+    return found[random.randomBelow(found.count)]
   }
 
-  private func listedEndpoints(
+  private func endpointsFromEndpointsObject(
     at portName: String, in view: ClusterView
   ) -> [(address: String, port: Int)] {
     let listed = view[ObjectKey(.endpoints, namespace: namespace, name: name)]
     return (listed.map(CoreV1.Endpoints.init)?.subsets ?? []).flatMap { subset in
-      Self.pairs(subset.addresses.map(\.ip), subset.ports.first { $0.name == portName }?.port)
+      Self.addressPortPairs(subset.addresses.map(\.ip), subset.ports.first { $0.name == portName }?.port)
     }
   }
 
   /// A Service without a selector may have EndpointSlices and no Endpoints.
-  private func slicedEndpoints(
+  private func endpointsFromSlices(
     at portName: String, in view: ClusterView
   ) -> [(address: String, port: Int)] {
     let slices = view.objects(.endpointSlice, in: namespace).map(DiscoveryV1.EndpointSlice.init)
@@ -62,11 +62,11 @@ struct ServiceReference: Equatable, Sendable {
       slice in
       let addresses = slice.endpoints.filter { $0.conditions.ready != false }.compactMap(
         \.addresses.first)
-      return Self.pairs(addresses, slice.ports.first { $0.name ?? "" == portName }?.port)
+      return Self.addressPortPairs(addresses, slice.ports.first { $0.name ?? "" == portName }?.port)
     }
   }
 
-  private static func pairs(_ addresses: [String], _ port: Int64?) -> [(address: String, port: Int)]
+  private static func addressPortPairs(_ addresses: [String], _ port: Int64?) -> [(address: String, port: Int)]
   {
     guard let port else { return [] }
     return addresses.map { ($0, Int(port)) }

@@ -6,7 +6,7 @@ import ReconcilerKit
 import Schemas
 
 /// One call to a CRD's conversion webhook (apiextensions.k8s.io ConversionReview).
-struct Conversion: Sendable {
+struct ConversionWebhookCall: Sendable {
   /// The maximum number of objects in one call.
   static let objectsMax = 100
   /// No more objects are added once a call reaches this size.
@@ -25,20 +25,20 @@ struct Conversion: Sendable {
 
   /// Throws 500 if the webhook cannot be reached. `objects` must not be empty.
   init(
-    _ objects: [JSONObject], to apiVersion: String, by definition: CustomDefinition,
+    _ objects: [JSONObject], to apiVersion: String, by definition: ParsedResourceDefinition,
     in view: ClusterView, random: inout PRNG
   ) throws(APIStatus) {
     self.objects = objects
     self.apiVersion = apiVersion
-    uid = ObjectNames.uid(&random)
+    uid = ObjectNames.generateUID(&random)
     let webhook = definition.webhook ?? JSONObject()
     var call: OutboundCall
-    do throws(UnreachableWebhook) {
+    do throws(WebhookCallError) {
       call = try OutboundCall(
         clientConfig: webhook["clientConfig"]?.object ?? JSONObject(),
         timeoutSeconds: Self.timeoutSeconds, in: view, random: &random)
     } catch {
-      throw Self.failure(error.text, objects)
+      throw Self.conversionError(error.text, objects)
     }
     let supportedVersions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
     let version = supportedVersions.first { ["v1", "v1beta1"].contains($0) } ?? "v1"
@@ -57,21 +57,21 @@ struct Conversion: Sendable {
   var shellRequest: ShellRequest { .call([call]) }
 
   /// Returns the converted objects in order. Throws 500 for an invalid response.
-  func objects(in shellResponse: ShellResponse) throws(APIStatus) -> [JSONObject] {
+  func convertedObjects(in shellResponse: ShellResponse) throws(APIStatus) -> [JSONObject] {
     let response = try response(in: shellResponse)
     guard response["uid"]?.string == uid else {
-      let other = GoText.quoted(response["uid"]?.string ?? "")
-      throw failure("expected response.uid=\(GoText.quoted(uid)), got \(other)")
+      let other = GoStringFormatting.quoted(response["uid"]?.string ?? "")
+      throw conversionError("expected response.uid=\(GoStringFormatting.quoted(uid)), got \(other)")
     }
     guard response["result"]?["status"] == "Success" else {
       let status = response["result"]?["status"]?.string ?? ""
-      throw failure(
+      throw conversionError(
         response["result"]?["message"]?.string
           ?? "response.result.status was '\(status)', not 'Success'")
     }
     let converted = response["convertedObjects"]?.array ?? []
     guard converted.count == objects.count else {
-      throw failure("returned \(converted.count) objects, expected \(objects.count)")
+      throw conversionError("returned \(converted.count) objects, expected \(objects.count)")
     }
     return try objects.indices.map { position throws(APIStatus) in
       try validated(converted[position].object ?? JSONObject(), against: objects[position])
@@ -80,22 +80,22 @@ struct Conversion: Sendable {
 
   private func response(in shellResponse: ShellResponse) throws(APIStatus) -> JSONValue {
     guard case .called(let outcomes) = shellResponse, let outcome = outcomes.first else {
-      throw failure("the API server could not call the webhook")
+      throw conversionError("the API server could not call the webhook")
     }
     let body: Bytes
-    do throws(UnreachableWebhook) {
+    do throws(WebhookCallError) {
       body = try call.body(of: outcome)
     } catch {
-      throw failure(error.text)
+      throw conversionError(error.text)
     }
     let review: JSONValue
     do throws(JSONError) {
       review = try JSONValue(parsing: body)
     } catch {
-      throw failure("json parse error: \(GoJSON.text(of: error, in: body))")
+      throw conversionError("json parse error: \(GoJSONErrorMessages.message(of: error, in: body))")
     }
     guard let response = review["response"], !response.isNull else {
-      throw failure("no response provided")
+      throw conversionError("no response provided")
     }
     return response
   }
@@ -106,14 +106,14 @@ struct Conversion: Sendable {
   ) throws(APIStatus) -> JSONObject {
     let returnedVersion = converted["apiVersion"]?.string ?? ""
     guard returnedVersion == apiVersion else {
-      throw failure("returned invalid object: expected \(apiVersion), received \(returnedVersion)")
+      throw conversionError("returned invalid object: expected \(apiVersion), received \(returnedVersion)")
     }
     let (meta, before) = (converted["metadata"], original["metadata"])
     let pairs =
       [("kind", converted["kind"], original["kind"])]
       + ["name", "namespace", "uid"].map { ($0, meta?[$0], before?[$0]) }
     for (name, new, old) in pairs where (new?.string ?? "") != (old?.string ?? "") {
-      throw failure(
+      throw conversionError(
         "returned invalid object: must have the same \(name): "
           + "\(new?.string ?? "") != \(old?.string ?? "")")
     }
@@ -122,38 +122,38 @@ struct Conversion: Sendable {
       restored[name] = meta?[name]?.object.flatMap { $0.isEmpty ? nil : .object($0) }
       guard restored[name] != before?[name] else { continue }
       let errors = MetadataCheck.errors(in: name, of: restored)
-      if let first = errors.first { throw failure("returned invalid metadata: \(first)") }
+      if let first = errors.first { throw conversionError("returned invalid metadata: \(first)") }
     }
     var result = converted
     result["metadata"] = .object(restored)
     return result
   }
 
-  private func failure(_ reason: String) -> APIStatus { Self.failure(reason, objects) }
+  private func conversionError(_ reason: String) -> APIStatus { Self.conversionError(reason, objects) }
 
-  private static func failure(_ reason: String, _ objects: [JSONObject]) -> APIStatus {
+  private static func conversionError(_ reason: String, _ objects: [JSONObject]) -> APIStatus {
     let type = ["apiVersion", "kind"].map { objects.first?[$0]?.string ?? "" }
     return APIStatus(
       500, "", "conversion webhook for \(type[0]), Kind=\(type[1]) failed: \(reason)")
   }
 }
 
-extension Conversion {
+extension ConversionWebhookCall {
   /// Converts stored states for a reader of `custom`.
   init(
-    _ states: [ObjectState], to custom: CustomVersion, in view: ClusterView, seed: UInt64
+    _ states: [ObjectState], to custom: CustomKindVersion, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) {
     var random = PRNG(seed: seed)
     try self.init(
-      states.map { custom.read($0.object?.json ?? JSONObject()) }, to: custom.apiVersion,
+      states.map { custom.normalizedFromStorage($0.object?.json ?? JSONObject()) }, to: custom.apiVersion,
       by: custom.definition, in: view, random: &random)
   }
 
   /// Returns the original states, each with its converted value.
-  func states(_ originals: [ObjectState], in shellResponse: ShellResponse) throws(APIStatus)
+  func convertedStates(_ originals: [ObjectState], in shellResponse: ShellResponse) throws(APIStatus)
     -> [ObjectState]
   {
-    zip(originals, try objects(in: shellResponse)).map { state, object in
+    zip(originals, try convertedObjects(in: shellResponse)).map { state, object in
       ObjectState(state.key, object.bytes, revision: state.revision)
     }
   }

@@ -5,12 +5,12 @@ import ReconcilerKit
 import Schemas
 
 /// Routes a request for a custom resource to the generic handlers.
-enum CustomRequest {
+enum CustomResourceHandler {
   /// Returns nil for a built-in group that has no such CRD.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
-    exchange.resolve(in: serving.view.types)
+    exchange.resolveCustomResource(in: serving.view.types)
     guard let requested = exchange.info.resource else { return nil }
     guard let resource = requested.resource, let custom = resource.kind.custom else {
       if GroupVersion.builtInGroups.contains(requested.group) { return nil }
@@ -18,14 +18,14 @@ enum CustomRequest {
     }
     exchange.warnings = custom.deprecation.map { [$0] } ?? []
     try checkPath(requested, of: resource, exchange.info.verb)
-    if let verdict = try ReadHandler.resume(&exchange, serving) { return verdict }
+    if let verdict = try ReadHandler.resumeConversion(&exchange, serving) { return verdict }
     switch exchange.info.verb {
-    case .get, .list, .watch: return try ReadHandler.verdict(&exchange, serving)
+    case .get, .list, .watch: return try ReadHandler.handleRequest(&exchange, serving)
     case .create where custom.definition.object.meta.isBeingDeleted:
       guard exchange.isFresh else { return .refresh }
-      throw .notAllowed(CustomDefinition.terminatingMessage, for: resource.kind)
+      throw .notAllowed(ParsedResourceDefinition.terminatingMessage, for: resource.kind)
     case .create, .update, .patch, .delete, .deletecollection:
-      return try WriteHandler.verdict(custom, &exchange, serving, &context)
+      return try WriteHandler.handleCustomWrite(custom, &exchange, serving, &context)
     case .post, .put, .head, .options: throw .pageNotFound
     }
   }
@@ -53,13 +53,13 @@ enum CustomRequest {
 }
 
 /// The state of a request for a custom resource or a CRD while it waits.
-struct CustomProgress: Sendable {
+struct CustomResourceProgress: Sendable {
   /// The read that is waiting for conversion.
   var reading: PendingRead?
   /// The conversion of the stored object that a write modifies. `json` is nil while it is pending.
-  var current: (revision: Int64, conversion: Conversion, json: JSONObject?)?
+  var current: (revision: Int64, conversion: ConversionWebhookCall, json: JSONObject?)?
   /// The commit that is waiting for conversion to the storage version.
-  var storing: (commit: PendingCommit, key: ObjectKey, conversion: Conversion)?
+  var storing: (commit: PendingCommit, key: ObjectKey, conversion: ConversionWebhookCall)?
   /// The warnings for the response of a waiting write.
   var warnings: [String] = []
   /// The CRD that is being written, and the closure that builds the response.
@@ -76,17 +76,17 @@ extension APICore {
   }
 }
 
-extension Exchange {
+extension RequestState {
   /// Looks up the custom resource that the path names.
-  mutating func resolve(in types: APITypes) {
+  mutating func resolveCustomResource(in types: APITypes) {
     guard let requested = info.resource else { return }
     let found = types.resource(
       group: requested.group, version: requested.version, plural: requested.plural)
     if found !== requested.resource { resolved = RequestInfo(info, resource: found) }
   }
 
-  mutating func withCustom(_ change: (inout CustomProgress) -> Void) {
-    var progress = custom.take() ?? CustomProgress()
+  mutating func updateCustomProgress(_ change: (inout CustomResourceProgress) -> Void) {
+    var progress = custom.take() ?? CustomResourceProgress()
     change(&progress)
     custom = progress
   }

@@ -14,30 +14,30 @@ extension ObjectState {
 
   /// Checks the first bytes to see whether the value has this version. Returns false for a value
   /// that another writer formatted differently.
-  private func hasVersionPrefix(as custom: CustomVersion) -> Bool {
+  private func hasVersionPrefix(as custom: CustomKindVersion) -> Bool {
     guard value.hasPrefix(Self.versionStart) else { return false }
     let rest = value.array.dropFirst(Self.versionStart.count)
     return rest.starts(with: custom.apiVersion.utf8)
       && rest.dropFirst(custom.apiVersion.utf8.count).first == UInt8(ascii: "\"")
   }
 
-  func needsWebhook(for custom: CustomVersion) -> Bool {
+  func needsWebhook(for custom: CustomKindVersion) -> Bool {
     custom.definition.webhook != nil && !hasVersionPrefix(as: custom)
       && custom.needsWebhook(from: object?.json["apiVersion"]?.string)
   }
 
   /// Returns the object as a reader of this version sees it, with its resourceVersion.
-  func json(as custom: CustomVersion) -> JSONObject {
-    var json = custom.served(object?.json ?? JSONObject())
+  func json(as custom: CustomKindVersion) -> JSONObject {
+    var json = custom.servedForm(object?.json ?? JSONObject())
     if revision > 0 { json.metadata.resourceVersion = String(revision) }
     return json
   }
 
   /// Writes the complete object. List items also have `apiVersion` and `kind`.
-  func write(as custom: CustomVersion, into buffer: inout ByteBuffer) {
+  func write(as custom: CustomKindVersion, into buffer: inout ByteBuffer) {
     // An object that is newer than its definition has its defaults already, so it is copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
-      hasVersionPrefix(as: custom), let metadata = ObjectText(value)?.metadata,
+      hasVersionPrefix(as: custom), let metadata = StoredObjectJSON(value)?.metadata,
       metadata.count >= Self.uidBytes,
       value.dropFirst(metadata.upperBound - Self.uidBytes).hasPrefix(Self.uidStart)
     else { return JSONValue.object(json(as: custom)).sorted.write(into: &buffer) }

@@ -5,20 +5,20 @@ import Schemas
 
 /// A get or a list that has its objects, and waits until a webhook has converted them.
 struct PendingRead: Sendable {
-  let custom: CustomVersion
+  let custom: CustomKindVersion
   var states: [ObjectState]
   /// Builds the response from the converted states.
   let finish: @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
   /// The states before this index are already in the requested version or are being converted.
   var next = 0
   /// The call in flight, and the indexes of the states that it converts.
-  var inFlight: (places: [Int], conversion: Conversion)?
+  var inFlight: (places: [Int], conversion: ConversionWebhookCall)?
 }
 
 extension ReadHandler {
   /// Responds with `finish` once every state is in the version of `custom`.
-  static func converting(
-    _ states: [ObjectState], to custom: CustomVersion, _ exchange: inout Exchange,
+  static func respondAfterConversion(
+    _ states: [ObjectState], to custom: CustomKindVersion, _ exchange: inout RequestState,
     _ serving: ServerContext,
     finish: @escaping @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
   ) throws(APIStatus) -> HandlerAction {
@@ -27,14 +27,14 @@ extension ReadHandler {
   }
 
   /// Continues a read with the webhook's response. Returns nil if the read is not waiting for one.
-  static func resume(_ exchange: inout Exchange, _ serving: ServerContext) throws(APIStatus)
+  static func resumeConversion(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
     -> HandlerAction?
   {
     guard var read = exchange.custom?.reading.take(), let (indexes, conversion) = read.inFlight,
       let shellResponse = exchange.shellResponse(to: conversion.shellRequest)
     else { return nil }
     do throws(APIStatus) {
-      let converted = try conversion.states(indexes.map { read.states[$0] }, in: shellResponse)
+      let converted = try conversion.convertedStates(indexes.map { read.states[$0] }, in: shellResponse)
       for (position, state) in zip(indexes, converted) { read.states[position] = state }
     } catch {
       // A thrown error would be retried with a fresher view.
@@ -44,12 +44,12 @@ extension ReadHandler {
   }
 
   private static func convertNextBatch(
-    _ read: consuming PendingRead, _ exchange: inout Exchange, _ serving: ServerContext
+    _ read: consuming PendingRead, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     var indexes: [Int] = []
     var bytes = 0
-    while read.next < read.states.count, indexes.count < Conversion.objectsMax,
-      bytes < Conversion.bytesMax
+    while read.next < read.states.count, indexes.count < ConversionWebhookCall.objectsMax,
+      bytes < ConversionWebhookCall.bytesMax
     {
       if read.states[read.next].needsWebhook(for: read.custom) {
         indexes.append(read.next)
@@ -59,12 +59,12 @@ extension ReadHandler {
     }
     guard !indexes.isEmpty else { return try read.finish(read.states) }
     let states = read.states
-    let conversion = try Conversion(
+    let conversion = try ConversionWebhookCall(
       indexes.map { states[$0] }, to: read.custom, in: serving.view,
       seed: exchange.id.number &+ UInt64(serving.instant.nanoseconds))
     read.inFlight = (indexes, conversion)
     let pending = read
-    exchange.withCustom { $0.reading = pending }
+    exchange.updateCustomProgress { $0.reading = pending }
     return .callShell(conversion.shellRequest)
   }
 }

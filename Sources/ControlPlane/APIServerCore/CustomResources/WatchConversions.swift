@@ -5,10 +5,10 @@ import Schemas
 
 /// The webhook conversion results for the objects that one watch is about to send.
 struct WatchConversions: Sendable {
-  private let custom: CustomVersion
+  private let custom: CustomKindVersion
   /// The converted values, by stored value.
   private var converted: [Bytes: Bytes] = [:]
-  private var inFlight: (states: [ObjectState], conversion: Conversion)?
+  private var inFlight: (states: [ObjectState], conversion: ConversionWebhookCall)?
 
   /// The next objects or changes of a watch, as many as fit in one webhook call.
   struct Batch {
@@ -40,7 +40,7 @@ struct WatchConversions: Sendable {
     }
 
     private var isFull: Bool {
-      states.count >= Conversion.objectsMax || bytes >= Conversion.bytesMax
+      states.count >= ConversionWebhookCall.objectsMax || bytes >= ConversionWebhookCall.bytesMax
     }
 
     private mutating func add(_ state: ObjectState) {
@@ -59,7 +59,7 @@ struct WatchConversions: Sendable {
 
   /// Returns the webhook call that is needed before the batch can be sent, or nil if none is.
   /// Discards the results of earlier batches.
-  mutating func request(
+  mutating func conversionRequest(
     for batch: Batch, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) -> ShellRequest? {
     let needed = batch.states.filter { $0.needsWebhook(for: custom) }
@@ -67,14 +67,14 @@ struct WatchConversions: Sendable {
     converted = converted.filter { texts.contains($0.key) }
     let missing = needed.filter { converted[$0.value] == nil }
     guard !missing.isEmpty else { return nil }
-    let conversion = try Conversion(missing, to: custom, in: view, seed: seed)
+    let conversion = try ConversionWebhookCall(missing, to: custom, in: view, seed: seed)
     inFlight = (missing, conversion)
     return conversion.shellRequest
   }
 
   mutating func record(_ shellResponse: ShellResponse) throws(APIStatus) {
     guard let (states, conversion) = inFlight.take() else { return }
-    for (stored, state) in zip(states, try conversion.states(states, in: shellResponse)) {
+    for (stored, state) in zip(states, try conversion.convertedStates(states, in: shellResponse)) {
       converted[stored.value] = state.value
     }
   }

@@ -10,41 +10,41 @@ import Schemas
 ///     stored --conversion--> served --admission, validation--> served --conversion--> stored
 extension WriteHandler {
   /// Performs a generic write, and calls the webhook to convert the result to the storage version.
-  static func verdict(
-    _ custom: CustomVersion, _ exchange: inout Exchange, _ serving: ServerContext,
+  static func handleCustomWrite(
+    _ custom: CustomKindVersion, _ exchange: inout RequestState, _ serving: ServerContext,
     _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     if case (var commit, let key, let conversion)? = exchange.custom?.storing.take(),
       let shellResponse = exchange.shellResponse(to: conversion.shellRequest)
     {
       do throws(APIStatus) {
-        let converted = try conversion.objects(in: shellResponse)[0]
+        let converted = try conversion.convertedObjects(in: shellResponse)[0]
         commit.transaction.replaceStoredValue(
-          JSONValue.object(custom.read(converted)).sorted.object ?? converted, at: key)
+          JSONValue.object(custom.normalizedFromStorage(converted)).sorted.object ?? converted, at: key)
       } catch {
         return .respond(error.response)
       }
       do throws(Rejection) {
         let changesSpec = exchange.info.resource?.subresource.isEmpty == true
-        try WriteCheck.check(commit.transaction, in: serving.view, changesSpec: changesSpec)
+        try TransactionValidator.validateWrites(commit.transaction, in: serving.view, changesSpec: changesSpec)
       } catch {
         return .respond(APIStatus(error).response)
       }
       exchange.warnings = exchange.custom?.warnings ?? []
       return .commit(commit)
     }
-    let verdict = try verdict(&exchange, serving, &context)
+    let verdict = try handleRequest(&exchange, serving, &context)
     guard custom.definition.webhook != nil, case .commit(let commit) = verdict,
       exchange.info.verb != .deletecollection,
       let written = commit.transaction.writtenObjects.first(where: \.key.kind.isCustom),
       written.json["apiVersion"]?.string != custom.storageAPIVersion,
       !commit.transaction.writes.contains(.delete(key: .object(written.key)))
     else { return verdict }
-    let conversion = try Conversion(
+    let conversion = try ConversionWebhookCall(
       [written.json], to: custom.storageAPIVersion, by: custom.definition, in: serving.view,
       random: &context.random)
     let warnings = exchange.warnings
-    exchange.withCustom {
+    exchange.updateCustomProgress {
       ($0.storing, $0.warnings) = ((commit, written.key, conversion), warnings)
     }
     return .callShell(conversion.shellRequest)
@@ -54,18 +54,18 @@ extension WriteHandler {
 extension WriteRequest {
   /// Converts `current` to the version in the request path. Returns a verdict if that needs a
   /// webhook call or the call has failed.
-  mutating func convertCurrent(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction? {
+  mutating func convertCurrent(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
     guard let custom = target.kind.custom, !target.name.isEmpty, let stored = current else {
       return nil
     }
     guard custom.needsWebhook(from: stored.json["apiVersion"]?.string) else {
-      convertedCurrent = stored.retyped(as: target.kind, custom.served(stored.json))
+      convertedCurrent = stored.retyped(as: target.kind, custom.servedForm(stored.json))
       return nil
     }
     if var known = exchange.custom?.current, known.revision == stored.modRevision {
       if let shellResponse = exchange.shellResponse(to: known.conversion.shellRequest) {
         do throws(APIStatus) {
-          known.json = custom.converted(try known.conversion.objects(in: shellResponse)[0])
+          known.json = custom.converted(try known.conversion.convertedObjects(in: shellResponse)[0])
         } catch {
           return .respond(error.response)
         }
@@ -74,10 +74,10 @@ extension WriteRequest {
       convertedCurrent = known.json.map { stored.retyped(as: target.kind, $0) }
       if convertedCurrent != nil { return nil }
     }
-    let conversion = try Conversion(
-      [custom.read(stored.json)], to: custom.apiVersion, by: custom.definition, in: serving.view,
+    let conversion = try ConversionWebhookCall(
+      [custom.normalizedFromStorage(stored.json)], to: custom.apiVersion, by: custom.definition, in: serving.view,
       random: &context.random)
-    exchange.withCustom { $0.current = (stored.modRevision, conversion, nil) }
+    exchange.updateCustomProgress { $0.current = (stored.modRevision, conversion, nil) }
     return .callShell(conversion.shellRequest)
   }
 }

@@ -10,8 +10,8 @@ extension WriteHandler {
   /// Deleting the objects, and anything that needs more steps, is left to the reconciler.
   private static let reconcileStepsMax = 4
 
-  static func definitionVerdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func handleCRDWrite(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     if let written = exchange.custom?.definition.take(),
       case .committed(let revision)? = exchange.lastResult
@@ -23,16 +23,16 @@ extension WriteHandler {
       exchange.progress += 1
       guard exchange.progress <= reconcileStepsMax,
         let transaction = CRDLifecycle.statusTransaction(
-          of: name, in: serving.view, registry(serving.settings), &context)
+          of: name, in: serving.view, makeRegistry(serving.settings), &context)
       else { return .respond(response) }
       return .commit(PendingCommit(transaction, then: .rerunHandler))
     }
-    let verdict = try verdict(&exchange, serving, &context)
+    let verdict = try handleRequest(&exchange, serving, &context)
     guard case .commit(var commit) = verdict, case .respond(let makeResponse) = commit.then,
       let name = commit.transaction.writtenObjects.first?.key.name
     else { return verdict }
     let warnings = exchange.warnings
-    exchange.withCustom { ($0.definition, $0.warnings) = ((name, makeResponse), warnings) }
+    exchange.updateCustomProgress { ($0.definition, $0.warnings) = ((name, makeResponse), warnings) }
     commit.then = .rerunHandler
     return .commit(commit)
   }

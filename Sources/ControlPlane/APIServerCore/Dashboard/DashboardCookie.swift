@@ -24,7 +24,7 @@ public struct DashboardCookie: Sendable {
 
   /// The complete session secret, or nil if the request lacks either half.
   public var sessionSecret: String? {
-    guard let pair = Self.pairs(in: fields).first(where: { $0.hasPrefix(name + "=") }),
+    guard let pair = Self.cookiePairs(in: fields).first(where: { $0.hasPrefix(name + "=") }),
       let key = fields[Self.keyField]
     else { return nil }
     return Self.sessionSecret(cookie: String(pair.dropFirst(name.count + 1)), key: key.text)
@@ -33,17 +33,17 @@ public struct DashboardCookie: Sendable {
   public static func sessionSecret(cookie: String, key: String) -> String { cookie + ";" + key }
 
   /// Returns the header field that sets the cookie. A lifetime of 0 seconds removes it.
-  public func setting(_ value: String, seconds: Int64) -> HeaderField {
+  public func setCookieHeader(_ value: String, seconds: Int64) -> HeaderField {
     let attributes = "Path=/; Max-Age=\(seconds); Secure; HttpOnly; SameSite=Strict"
     return HeaderField("set-cookie", Bytes("\(name)=\(value); \(attributes)"))
   }
 
   /// Returns the request's other cookies as `name=value`. Only these may reach another server.
-  static func others(in fields: HeaderFields) -> [Substring] {
-    pairs(in: fields).filter { !$0.hasPrefix(namePrefix) }
+  static func otherCookies(in fields: HeaderFields) -> [Substring] {
+    cookiePairs(in: fields).filter { !$0.hasPrefix(namePrefix) }
   }
 
-  private static func pairs(in fields: HeaderFields) -> [Substring] {
+  private static func cookiePairs(in fields: HeaderFields) -> [Substring] {
     fields.values(of: "cookie").flatMap { $0.text.split(byte: ";") }
       .map { $0.drop(while: \.isWhitespace) }
   }

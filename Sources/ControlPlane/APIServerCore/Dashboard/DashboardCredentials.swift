@@ -21,7 +21,7 @@ public struct DashboardCredentials: Equatable, Sendable {
   }
 
   /// Returns the same credentials with a new lifetime, which ends no later than the certificate's.
-  public func expiring(seconds: Int64, from now: WallTime) -> DashboardCredentials {
+  public func withLifetime(seconds: Int64, from now: WallTime) -> DashboardCredentials {
     let requestedExpiry = WallTime(milliseconds: now.milliseconds + seconds * 1000)
     var credentials = self
     credentials.expiry = min(requestedExpiry, certificate?.notAfter ?? requestedExpiry)

@@ -11,10 +11,10 @@ public struct DashboardRequest: Sendable {
   public let user: UserInfo
   /// All API objects, regardless of what the user may read.
   public let view: ClusterView
-  private let access: AccessRules
+  private let access: RBACIndex
 
   /// Returns nil for a request with any other path.
-  static func verdict(_ exchange: Exchange, _ serving: ServerContext) -> HandlerAction? {
+  static func handleRequest(_ exchange: RequestState, _ serving: ServerContext) -> HandlerAction? {
     let info = exchange.info
     guard info.resource == nil, info.target.parts.first == "page", let user = exchange.user else {
       return nil
@@ -27,11 +27,11 @@ public struct DashboardRequest: Sendable {
   }
 
   public func allows(_ attributes: AccessAttributes) -> Bool {
-    access.reason(user, may: attributes) != nil
+    access.allowReason(user, may: attributes) != nil
   }
 
   /// Throws 403 unless RBAC allows the user this action.
-  public func check(_ attributes: AccessAttributes) throws(APIStatus) {
+  public func requirePermission(_ attributes: AccessAttributes) throws(APIStatus) {
     guard allows(attributes) else { throw Authorization.forbidden(user, attributes) }
   }
 }

@@ -8,30 +8,30 @@ import Schemas
 /// APIVersions, APIGroupList, APIGroup, APIResourceList).
 enum APIDiscovery {
   /// Returns nil if the path is not a discovery path.
-  static func response(_ exchange: Exchange, _ types: APITypes) -> APIResponse? {
+  static func response(_ exchange: RequestState, _ types: APITypes) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.first == "api" || parts.first == "apis" else { return nil }
-    let catalog = DiscoveryCatalog.of(types)
+    let catalog = DiscoveryCatalog.cached(types)
     let isCore = parts[0] == "api"
     let found: Document?
     switch (isCore, parts.count) {
     case (_, 1):
-      if let version = Aggregation.accepted(exchange.request.fields).first ?? nil {
+      if let version = AggregatedDiscoveryVersion.acceptedVersions(exchange.request.fields).first ?? nil {
         let list = isCore ? version.core : catalog.aggregated[version]?.value
-        return list.map { document($0, version.contentType, exchange) }
+        return list.map { documentResponse($0, version.contentType, exchange) }
       }
-      found = isCore ? Plain.versions : catalog.list.value
+      found = isCore ? LegacyDiscovery.versions : catalog.list.value
     case (true, 2): found = catalog.resources["/\(parts[1])"]?.value
     case (false, 2): found = catalog.group[parts[1]]?.value
     case (false, 3): found = catalog.resources["\(parts[1])/\(parts[2])"]?.value
     default: found = nil
     }
-    return found.map { document($0, "application/json", exchange) }
+    return found.map { documentResponse($0, "application/json", exchange) }
   }
 
   /// Returns the document, or 304 if the client already has it.
-  private static func document(
-    _ document: Document, _ contentType: String, _ exchange: Exchange
+  private static func documentResponse(
+    _ document: Document, _ contentType: String, _ exchange: RequestState
   ) -> APIResponse {
     var fields = HeaderFields()
     fields.append("content-type", Bytes(contentType))
@@ -56,7 +56,7 @@ struct Document: Sendable {
 
   init(_ body: Bytes) {
     self.body = body
-    tag = Bytes("\"\(Hex.digits(UInt64(CRC32C.checksum(body))))-\(body.count)\"")
+    tag = Bytes("\"\(Hex.zeroPadded(UInt64(CRC32C.checksum(body))))-\(body.count)\"")
   }
 }
 
@@ -90,13 +90,13 @@ final class DiscoveryCatalog: Sendable {
 
   /// Built-in groups come first. The first version of each group is the preferred one.
   let groups: [Group]
-  fileprivate let list: Deferred<Document>
-  fileprivate let aggregated: [Aggregation: Deferred<Document>]
-  fileprivate let group: [String: Deferred<Document>]
+  fileprivate let list: LazilyComputed<Document>
+  fileprivate let aggregated: [AggregatedDiscoveryVersion: LazilyComputed<Document>]
+  fileprivate let group: [String: LazilyComputed<Document>]
   /// The resource lists by `<group>/<version>`, or `/v1` for the core group.
-  fileprivate let resources: [String: Deferred<Document>]
+  fileprivate let resources: [String: LazilyComputed<Document>]
 
-  static func of(_ types: APITypes) -> DiscoveryCatalog { types.derived(DiscoveryCatalog.init) }
+  static func cached(_ types: APITypes) -> DiscoveryCatalog { types.cachedDerivedValue(DiscoveryCatalog.init) }
 
   private init(_ types: APITypes) {
     let custom = types.table.resources.filter(\.kind.isCustom)
@@ -105,16 +105,16 @@ final class DiscoveryCatalog: Sendable {
       (versions[0].group, versions.sorted { VersionOrder.isBefore($0.version, $1.version) })
     }
     let named = groups.filter { !$0.name.isEmpty }
-    list = Deferred { Plain.list(named) }
+    list = LazilyComputed { LegacyDiscovery.groupListDocument(named) }
     aggregated = Dictionary(
-      uniqueKeysWithValues: Aggregation.allCases.map { kind in (kind, Deferred { kind.list(named) })
+      uniqueKeysWithValues: AggregatedDiscoveryVersion.allCases.map { kind in (kind, LazilyComputed { kind.groupListDocument(named) })
       }
     )
     group = Dictionary(
-      uniqueKeysWithValues: named.map { group in (group.name, Deferred { Plain.group(group) }) })
+      uniqueKeysWithValues: named.map { group in (group.name, LazilyComputed { LegacyDiscovery.groupDocument(group) }) })
     resources = Dictionary(
       groups.flatMap(\.versions).map { version in
-        ("\(version.group)/\(version.version)", Deferred { Plain.resources(version) })
+        ("\(version.group)/\(version.version)", LazilyComputed { LegacyDiscovery.resourceListDocument(version) })
       }
     ) { first, _ in first }
   }
@@ -138,7 +138,7 @@ extension Array {
 // MARK: - Aggregated
 
 /// One version of aggregated discovery.
-private enum Aggregation: String, CaseIterable, Sendable {
+private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
   case v2, v2beta1
 
   var contentType: String {
@@ -150,16 +150,16 @@ private enum Aggregation: String, CaseIterable, Sendable {
 
   private static let cores = Dictionary(
     uniqueKeysWithValues: allCases.map {
-      ($0, $0.list([("", GroupVersion.all.filter(\.group.isEmpty))]))
+      ($0, $0.groupListDocument([("", GroupVersion.all.filter(\.group.isEmpty))]))
     })
 
   /// Returns the formats that a client accepts, best first. Nil means plain JSON.
-  static func accepted(_ fields: HeaderFields) -> [Aggregation?] {
+  static func acceptedVersions(_ fields: HeaderFields) -> [AggregatedDiscoveryVersion?] {
     let text = fields.values(of: "accept").map(\.text).joined(separator: ",")
     let options = text.split(byte: ",").map { option in
       option.split(byte: ";").map { $0.filter { $0 != " " } }
     }
-    return options.compactMap { option -> Aggregation?? in
+    return options.compactMap { option -> AggregatedDiscoveryVersion?? in
       guard let type = option.first else { return nil }
       let isAggregated =
         option.contains("as=APIGroupDiscoveryList") && option.contains("g=apidiscovery.k8s.io")
@@ -172,12 +172,12 @@ private enum Aggregation: String, CaseIterable, Sendable {
     }
   }
 
-  func list(_ groups: [DiscoveryCatalog.Group]) -> Document {
+  func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> Document {
     let items = groups.map { group -> JSONValue in
       [
         "metadata": group.name.isEmpty
           ? [:] : ["name": .string(group.name)],
-        "versions": .array(group.versions.map(Self.version)),
+        "versions": .array(group.versions.map(Self.versionEntry)),
       ]
     }
     return Document([
@@ -186,30 +186,30 @@ private enum Aggregation: String, CaseIterable, Sendable {
     ])
   }
 
-  private static func version(_ version: GroupVersion) -> JSONValue {
+  private static func versionEntry(_ version: GroupVersion) -> JSONValue {
     [
       "version": .string(version.version),
-      "resources": .array(version.resources.map(resource)), "freshness": "Current",
+      "resources": .array(version.resources.map(resourceEntry)), "freshness": "Current",
     ]
   }
 
-  private static func resource(_ resource: Resource) -> JSONValue {
+  private static func resourceEntry(_ resource: Resource) -> JSONValue {
     let kind = resource.kind
     var object = JSONObject()
     object["resource"] = .string(kind.plural)
     object["responseKind"] = responseKind("\(kind.apiVersion)/\(kind.name)")
     object["scope"] = kind.isNamespaced ? "Namespaced" : "Cluster"
     object["singularResource"] = .string(resource.singular)
-    object["verbs"] = texts(resource.verbs)
-    if !resource.shortNames.isEmpty { object["shortNames"] = texts(resource.shortNames) }
-    if !resource.categories.isEmpty { object["categories"] = texts(resource.categories) }
+    object["verbs"] = stringArray(resource.verbs)
+    if !resource.shortNames.isEmpty { object["shortNames"] = stringArray(resource.shortNames) }
+    if !resource.categories.isEmpty { object["categories"] = stringArray(resource.categories) }
     let subresources = resource.subresources
     if !subresources.isEmpty {
       object["subresources"] = .array(
         subresources.map { subresource in
           [
             "subresource": .string(subresource.name),
-            "responseKind": responseKind(subresource.kind), "verbs": texts(subresource.verbs),
+            "responseKind": responseKind(subresource.kind), "verbs": stringArray(subresource.verbs),
           ]
         })
     }
@@ -217,18 +217,18 @@ private enum Aggregation: String, CaseIterable, Sendable {
   }
 
   private static func responseKind(_ text: String) -> JSONValue {
-    let (group, version, kind) = KindText.parts(text)
+    let (group, version, kind) = KindReferenceParser.parse(text)
     return ["group": .string(group), "version": .string(version), "kind": .string(kind)]
   }
 
-  private static func texts(_ texts: [String]) -> JSONValue {
+  private static func stringArray(_ texts: [String]) -> JSONValue {
     .array(texts.map(JSONValue.string))
   }
 }
 
 /// Parses kind references such as `autoscaling/v1/Scale` and `v1/Pod`.
-enum KindText {
-  static func parts(_ text: String) -> (group: String, version: String, kind: String) {
+enum KindReferenceParser {
+  static func parse(_ text: String) -> (group: String, version: String, kind: String) {
     let parts = text.split(byte: "/").map(String.init)
     precondition(parts.count > 1, "a kind has a version")
     return (parts.count > 2 ? parts[0] : "", parts[parts.count - 2], parts[parts.count - 1])
@@ -237,35 +237,35 @@ enum KindText {
 
 // MARK: - Plain
 
-private enum Plain {
+private enum LegacyDiscovery {
   static let versions = Document([
     "kind": "APIVersions", "versions": ["v1"],
     // With an empty address, clients keep using the one that they know.
     "serverAddressByClientCIDRs": [["clientCIDR": "0.0.0.0/0", "serverAddress": ""]],
   ])
 
-  static func list(_ groups: [DiscoveryCatalog.Group]) -> Document {
+  static func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> Document {
     Document([
-      "kind": "APIGroupList", "apiVersion": "v1", "groups": .array(groups.map(description)),
+      "kind": "APIGroupList", "apiVersion": "v1", "groups": .array(groups.map(groupEntry)),
     ])
   }
 
-  static func group(_ group: DiscoveryCatalog.Group) -> Document {
+  static func groupDocument(_ group: DiscoveryCatalog.Group) -> Document {
     var object = JSONObject([
       .init(name: "kind", value: "APIGroup"), .init(name: "apiVersion", value: "v1"),
     ])
-    for member in description(group).object?.members ?? [] { object[member.name] = member.value }
+    for member in groupEntry(group).object?.members ?? [] { object[member.name] = member.value }
     return Document(.object(object))
   }
 
-  static func resources(_ version: GroupVersion) -> Document {
+  static func resourceListDocument(_ version: GroupVersion) -> Document {
     Document([
       "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": .string(version.name),
-      "resources": .array(version.resources.flatMap(entries)),
+      "resources": .array(version.resources.flatMap(resourceEntries)),
     ])
   }
 
-  private static func description(_ group: DiscoveryCatalog.Group) -> JSONValue {
+  private static func groupEntry(_ group: DiscoveryCatalog.Group) -> JSONValue {
     let versions = group.versions.map { version -> JSONValue in
       ["groupVersion": .string(version.name), "version": .string(version.version)]
     }
@@ -274,7 +274,7 @@ private enum Plain {
     ]
   }
 
-  private static func entries(_ resource: Resource) -> [JSONValue] {
+  private static func resourceEntries(_ resource: Resource) -> [JSONValue] {
     let kind = resource.kind
     var entry = JSONObject()
     entry["name"] = .string(kind.plural)
@@ -294,7 +294,7 @@ private enum Plain {
     let parts = resource.subresources.map {
       subresource -> JSONValue in
       var entry = JSONObject()
-      let subresourceKind = KindText.parts(subresource.kind)
+      let subresourceKind = KindReferenceParser.parse(subresource.kind)
       entry["name"] = .string("\(kind.plural)/\(subresource.name)")
       entry["singularName"] = ""
       entry["namespaced"] = .bool(kind.isNamespaced)

@@ -7,16 +7,16 @@ struct CustomKindSchema {
   let schemas: OpenAPISchemas
 
   /// `example.e.v1.Sub` is the name of the kind `Sub` in `e.example/v1`.
-  static func name(_ name: String, in kind: Kind) -> String {
+  static func schemaName(_ name: String, in kind: Kind) -> String {
     (kind.group.split(byte: ".").reversed() + ["\(kind.version).\(name)"])
       .joined(separator: ".")
   }
 
-  func object(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
+  func objectSchema(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
     // As in Kubernetes, OpenAPI v2 omits the schema of a kind that accepts any field.
     let preservesUnknownFields =
       schemas.version == .v2 && schema["x-kubernetes-preserve-unknown-fields"] == true
-    var object = preservesUnknownFields ? JSONObject() : published(schema, isRoot: true)
+    var object = preservesUnknownFields ? JSONObject() : publishedSchema(schema, isRoot: true)
     object["type"] = "object"
     object["x-kubernetes-group-version-kind"] = [
       OpenAPISchemas.groupVersionKind(kind.group, kind.version, kind.name)
@@ -28,11 +28,11 @@ struct CustomKindSchema {
     return .object(object)
   }
 
-  func list(_ name: String, of kind: Kind) -> JSONValue {
+  func listSchema(_ name: String, of kind: Kind) -> JSONValue {
     var properties = resourceFields(metadata: "meta.v1.ListMeta")
     properties["items"] = [
       "description": .string("List of \(kind.plural)."), "type": "array",
-      "items": schemas.reference(named: Self.name(kind.name, in: kind)),
+      "items": schemas.reference(named: Self.schemaName(kind.name, in: kind)),
     ]
     return [
       "description": .string("\(name) is a list of \(kind.name)"), "type": "object",
@@ -53,7 +53,7 @@ struct CustomKindSchema {
         name != "metadata"
         ? ["type": "string"] : schemas.version == .v3 ? ["allOf": [reference]] : reference
       var field = value.object ?? JSONObject()
-      field["description"] = SchemaDescriptions.kubernetes.field(name, of: model).map(
+      field["description"] = SchemaDescriptions.kubernetes.fieldDescription(name, of: model).map(
         JSONValue.string)
       fields[name] = .object(field)
     }
@@ -72,19 +72,19 @@ struct CustomKindSchema {
     "allOf", "anyOf", "oneOf", "not", "nullable", "default",
   ]
 
-  private func published(_ schema: JSONObject, isRoot: Bool = false) -> JSONObject {
-    func inner(_ value: JSONValue) -> JSONValue { .object(published(value.object ?? JSONObject())) }
+  private func publishedSchema(_ schema: JSONObject, isRoot: Bool = false) -> JSONObject {
+    func publishedChildSchema(_ value: JSONValue) -> JSONValue { .object(publishedSchema(value.object ?? JSONObject())) }
     var object = JSONObject()
     for member in schema.members where !Self.unsupported.contains(member.name) {
       if schemas.version == .v2, Self.onlyInVersion3.contains(member.name) { continue }
       switch (member.name, member.value) {
       case ("type", let type) where !Self.types.contains(type): break
-      case ("items", let value), ("not", let value): object[member.name] = inner(value)
-      case ("additionalProperties", .object): object[member.name] = inner(member.value)
+      case ("items", let value), ("not", let value): object[member.name] = publishedChildSchema(value)
+      case ("additionalProperties", .object): object[member.name] = publishedChildSchema(member.value)
       case ("allOf", .array(let all)), ("anyOf", .array(let all)), ("oneOf", .array(let all)):
-        object[member.name] = .array(all.map(inner))
+        object[member.name] = .array(all.map(publishedChildSchema))
       case ("properties", .object(let all)):
-        let members = all.members.map { JSONObject.Member(name: $0.name, value: inner($0.value)) }
+        let members = all.members.map { JSONObject.Member(name: $0.name, value: publishedChildSchema($0.value)) }
         object[member.name] = .object(JSONObject(distinct: members))
       default: object[member.name] = member.value
       }
@@ -97,7 +97,7 @@ struct CustomKindSchema {
       object["properties"] = .object(properties)
     }
     if schemas.version == .v2 {
-      loosen(&object, schema)
+      relaxForV2(&object, schema)
     } else if schema["x-kubernetes-int-or-string"] == true, object["anyOf"] == nil {
       object["anyOf"] = [["type": "integer"], ["type": "string"]]
     }
@@ -106,7 +106,7 @@ struct CustomKindSchema {
 
   /// kubectl validates with OpenAPI v2, which cannot express null or unknown fields. Such values
   /// are published without a type, so that kubectl leaves their validation to the server.
-  private func loosen(_ object: inout JSONObject, _ schema: JSONObject) {
+  private func relaxForV2(_ object: inout JSONObject, _ schema: JSONObject) {
     if schema["nullable"] == true || schema["x-kubernetes-preserve-unknown-fields"] == true {
       for keyword in ["items", "properties"] { object[keyword] = nil }
       if schema["nullable"] == true || object["type"] == "object" { object["type"] = nil }

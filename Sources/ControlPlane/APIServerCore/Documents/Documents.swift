@@ -5,21 +5,21 @@ import JSON
 import ReconcilerKit
 
 /// Serves the non-resource paths: health, version, discovery and OpenAPI.
-enum Documents {
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+enum NonResourceHandler {
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get || exchange.info.verb == .head else { throw .pageNotFound }
     switch exchange.info.target.path {
     case "/":
       return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: paths(serving)))
+        APIResponse(.ok, ["content-type": "application/json"], body: rootPaths(serving)))
     case "/version", "/version/":
       return .respond(
         APIResponse(.ok, ["content-type": "application/json"], body: Bytes(version.text())))
     default:
-      if let verdict = Health.verdict(&exchange, serving) { return verdict }
-      if let response = try TokenIssuer.response(exchange, serving.settings) {
+      if let verdict = HealthHandler.handleRequest(&exchange, serving) { return verdict }
+      if let response = try TokenIssuerDiscovery.response(exchange, serving.settings) {
         return .respond(response)
       }
       // A client would treat missing custom kinds as deleted.
@@ -27,8 +27,8 @@ enum Documents {
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types
       guard
-        let response = APIDiscovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
-          ?? OpenAPI2.response(exchange, types)
+        let response = APIDiscovery.response(exchange, types) ?? OpenAPIV3Handler.response(exchange, types)
+          ?? OpenAPIV2Handler.response(exchange, types)
       else {
         throw .pageNotFound
       }
@@ -52,13 +52,13 @@ enum Documents {
   #endif
 
   /// Returns the served paths as meta/v1 RootPaths.
-  private static func paths(_ serving: ServerContext) -> Bytes {
+  private static func rootPaths(_ serving: ServerContext) -> Bytes {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
-    paths += Health.checkPaths
-    if serving.settings.tokenKeys != nil { paths += TokenIssuer.paths }
-    for version in DiscoveryCatalog.of(serving.view.types).groups.flatMap(\.versions) {
+    paths += HealthHandler.checkPaths
+    if serving.settings.tokenKeys != nil { paths += TokenIssuerDiscovery.paths }
+    for version in DiscoveryCatalog.cached(serving.view.types).groups.flatMap(\.versions) {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }

@@ -11,9 +11,9 @@ import ReconcilerKit
 /// still served, and restarting the API server would not help. The objects of kube-apiserver's
 /// post-start hooks are created by other components here, so those checks test whether the objects
 /// exist.
-enum Health {
+enum HealthHandler {
   /// Returns nil if the path is not a health path.
-  static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) -> HandlerAction? {
+  static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext) -> HandlerAction? {
     let parts = exchange.info.target.parts
     guard let endpoint = parts.first, var checks = checks(of: endpoint, isSynced: serving.isReady)
     else {
@@ -23,22 +23,22 @@ enum Health {
     if name.isEmpty {
       if endpoint == "healthz" {
         let isExcluded = exchange.info.target.values(of: "exclude").contains("etcd")
-        let verdict = isExcluded ? .respond(checkResponse("etcd", nil)) : store("etcd", &exchange)
+        let verdict = isExcluded ? .respond(singleCheckResponse("etcd", nil)) : checkStore("etcd", &exchange)
         guard case .respond(let response) = verdict else { return verdict }
         checks.append(Check(name: "etcd", isHealthy: response.status == .ok))
       }
-      return .respond(summary(of: checks, under: endpoint, exchange))
+      return .respond(summaryResponse(of: checks, under: endpoint, exchange))
     }
     if let check = checks.first(where: { $0.name == name }) {
-      return .respond(checkResponse(name, check.isHealthy ? nil : "not finished"))
+      return .respond(singleCheckResponse(name, check.isHealthy ? nil : "not finished"))
     }
-    if storeChecks(of: endpoint).contains(name) { return store(name, &exchange) }
+    if storeChecks(of: endpoint).contains(name) { return checkStore(name, &exchange) }
     guard let requiredObjects = hooks[name] else { return nil }
     guard serving.isReady, requiredObjects.allSatisfy({ serving.view[$0] != nil }) else {
       return exchange.isFresh || !serving.isReady
-        ? .respond(checkResponse(name, "not finished")) : .refresh
+        ? .respond(singleCheckResponse(name, "not finished")) : .refresh
     }
-    return .respond(checkResponse(name, nil))
+    return .respond(singleCheckResponse(name, nil))
   }
 
   static var checkPaths: [String] {
@@ -86,10 +86,10 @@ enum Health {
   ]
 
   /// Passes if the store responds to a linearizable read.
-  private static func store(_ name: String, _ exchange: inout Exchange) -> HandlerAction {
+  private static func checkStore(_ name: String, _ exchange: inout RequestState) -> HandlerAction {
     switch exchange.lastResult {
-    case .range: return .respond(checkResponse(name, nil))
-    case .storeFailed(let reason): return .respond(checkResponse(name, reason))
+    case .range: return .respond(singleCheckResponse(name, nil))
+    case .storeFailed(let reason): return .respond(singleCheckResponse(name, reason))
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
       return .read(APICore.probe)
@@ -100,8 +100,8 @@ enum Health {
 
   /// Formats the result like k8s.io/apiserver/pkg/server/healthz: only `ok`, or a line for each
   /// check on failure or with `verbose`. `exclude` skips checks.
-  private static func summary(
-    of checks: [Check], under name: String, _ exchange: Exchange
+  private static func summaryResponse(
+    of checks: [Check], under name: String, _ exchange: RequestState
   ) -> APIResponse {
     let excluded = exchange.info.target.values(of: "exclude")
     var lines = ""
@@ -110,7 +110,7 @@ enum Health {
       if excluded.contains(check.name) {
         lines += "[+]\(check.name) excluded: ok\n"
       } else {
-        lines += report(check)
+        lines += reportLine(check)
         if !check.isHealthy { isHealthy = false }
       }
     }
@@ -122,24 +122,24 @@ enum Health {
     var response: APIResponse
     if isHealthy {
       let isVerbose = exchange.info.target["verbose"] != nil
-      response = text(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
+      response = textResponse(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
     } else {
-      response = text(.internalServerError, "\(lines)\(name) check failed\n")
+      response = textResponse(.internalServerError, "\(lines)\(name) check failed\n")
     }
     response.fields.append("x-content-type-options", "nosniff")
     return response
   }
 
-  private static func report(_ check: Check) -> String {
+  private static func reportLine(_ check: Check) -> String {
     check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
-  private static func checkResponse(_ name: String, _ failure: String?) -> APIResponse {
-    guard let failure else { return text(.ok, "ok") }
-    return text(.internalServerError, "internal server error: \(name): \(failure)\n")
+  private static func singleCheckResponse(_ name: String, _ failure: String?) -> APIResponse {
+    guard let failure else { return textResponse(.ok, "ok") }
+    return textResponse(.internalServerError, "internal server error: \(name): \(failure)\n")
   }
 
-  private static func text(_ status: StatusCode, _ text: String) -> APIResponse {
+  private static func textResponse(_ status: StatusCode, _ text: String) -> APIResponse {
     APIResponse(
       status,
       [

@@ -5,13 +5,13 @@ import Objects
 import Schemas
 
 /// OpenAPI 3 by group and version, generated from the schema and the table of resources.
-enum OpenAPI {
+enum OpenAPIV3Handler {
   /// Returns nil if the path is not an OpenAPI v3 path.
-  static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
+  static func response(_ exchange: RequestState, _ types: APITypes = APITypes()) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
     if parts.count == 2 {
-      let root = types.derived(Index.init).root
+      let root = types.cachedDerivedValue(Index.init).root
       return makeResponse(root.tag, exchange, isImmutable: false) { root.body }
     }
     let path = parts.dropFirst(2).joined(separator: "/")
@@ -29,7 +29,7 @@ enum OpenAPI {
     guard !custom.isEmpty else { return nil }
     let hash = CustomResource.hash(of: custom)
     return makeResponse(Bytes("\"\(hash)\""), exchange, isImmutable: requestedHash == hash) {
-      body(of: custom, version: parts[4])
+      buildDocument(of: custom, version: parts[4])
     }
   }
 
@@ -39,7 +39,7 @@ enum OpenAPI {
   }
 
   private static func makeResponse(
-    _ tag: Bytes, _ exchange: Exchange, isImmutable: Bool, body: () -> Bytes
+    _ tag: Bytes, _ exchange: RequestState, isImmutable: Bool, body: () -> Bytes
   ) -> APIResponse {
     var fields = HeaderFields()
     fields.append("content-type", "application/json")
@@ -62,7 +62,7 @@ enum OpenAPI {
     var texts: [String: String] = [:]
     return Dictionary(
       uniqueKeysWithValues: GroupVersion.published.map { version in
-        (path(of: version), Document(body(of: version, &texts)))
+        (path(of: version), Document(buildDocument(of: version, &texts)))
       })
   }()
 
@@ -71,7 +71,7 @@ enum OpenAPI {
   }
 
   /// Builds a document. `texts` caches each type's schema for all documents.
-  private static func body(of version: GroupVersion, _ texts: inout [String: String]) -> Bytes {
+  private static func buildDocument(of version: GroupVersion, _ texts: inout [String: String]) -> Bytes {
     let paths = OpenAPIPaths(schemas: .v3, version: version)
     var buffer = ByteBuffer()
     buffer.write(
@@ -81,10 +81,10 @@ enum OpenAPI {
     JSONValue.object(paths.paths).write(into: &buffer)
     buffer.write(",\"components\":{\"schemas\":{")
     var isFirst = true
-    for type in OpenAPISchemas.closure(of: paths.types) {
+    for type in OpenAPISchemas.transitivelyReferencedTypes(of: paths.types) {
       let text = texts[type.name] ?? OpenAPISchemas.v3.schema(type).text()
       texts[type.name] = text
-      buffer.write("\(isFirst ? "" : ",")\"\(OpenAPISchemas.name(type.name))\":\(text)")
+      buffer.write("\(isFirst ? "" : ",")\"\(OpenAPISchemas.definitionName(type.name))\":\(text)")
       isFirst = false
     }
     buffer.write("}}}")
@@ -99,21 +99,21 @@ enum OpenAPI {
     types.definitions(in: group).filter { $0.published.contains { $0.kind.version == version } }
   }
 
-  private static func body(of custom: [CustomResource], version: String) -> Bytes {
-    let form = OpenAPIPart.Form.v3(version: version)
+  private static func buildDocument(of custom: [CustomResource], version: String) -> Bytes {
+    let form = OpenAPIPart.Format.v3(version: version)
     let isScaled = custom.contains {
       $0.definition.versions.contains { $0.name == version && $0.scale != nil }
     }
     return OpenAPIPart.document(
-      custom.map { $0.part(form) } + [isScaled ? metaAndScale : meta], form,
+      custom.map { $0.openAPIPart(form) } + [isScaled ? metaAndScale : meta], form,
       title: "Kubernetes CRD Swagger", version: "v0.1.0")
   }
 
-  private static let meta = shared([])
-  private static let metaAndScale = shared(["autoscaling.v1.Scale"])
+  private static let meta = sharedTypesPart([])
+  private static let metaAndScale = sharedTypesPart(["autoscaling.v1.Scale"])
 
   /// Returns the part with the built-in types that custom kinds refer to.
-  private static func shared(_ more: [String]) -> OpenAPIPart {
+  private static func sharedTypesPart(_ more: [String]) -> OpenAPIPart {
     let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
     return OpenAPIPart(
       paths: JSONObject(), schemas: OpenAPIPart.schemas(of: names + more, .v3), .v3(version: ""))
@@ -125,16 +125,16 @@ enum OpenAPI {
 
     init(_ types: APITypes) {
       var paths = JSONObject()
-      func add(_ path: String, hash: @autoclosure () -> String) {
+      func addDocument(_ path: String, hash: @autoclosure () -> String) {
         guard paths[path] == nil else { return }
         paths[path] = ["serverRelativeURL": .string("/openapi/v3/\(path)?hash=\(hash())")]
       }
       for path in GroupVersion.published.map(path) {
-        add(path, hash: documents[path].map(hash) ?? "")
+        addDocument(path, hash: documents[path].map(hash) ?? "")
       }
       for group in types.customGroups {
         for version in types.definitions(in: group).flatMap(\.published).map(\.kind.version) {
-          add(
+          addDocument(
             "apis/\(group)/\(version)",
             hash: CustomResource.hash(of: definitions(in: group, serving: version, types)))
         }

@@ -11,32 +11,32 @@ struct OpenAPIPart: Sendable {
   private let paths: Bytes
   private let schemas: Bytes
 
-  enum Form: Hashable {
+  enum Format: Hashable {
     case v2, v2Protobuf
     case v3(version: String)
   }
 
-  init(paths: JSONObject, schemas: JSONObject, _ form: Form) {
-    func members(_ object: JSONObject) -> Bytes {
+  init(paths: JSONObject, schemas: JSONObject, _ form: Format) {
+    func encodedMembers(_ object: JSONObject) -> Bytes {
       let text = Bytes(JSONValue.object(object).text())
       return text[1..<text.count - 1]
     }
     if form == .v2Protobuf {
-      self.paths = GnosticEncoding.bytes(paths: paths, definitions: schemas)
+      self.paths = GnosticEncoding.encode(paths: paths, definitions: schemas)
       self.schemas = Bytes()
     } else {
-      (self.paths, self.schemas) = (members(paths), members(schemas))
+      (self.paths, self.schemas) = (encodedMembers(paths), encodedMembers(schemas))
     }
   }
 
   /// Joins parts of one form. The title and the version are those of the document's `info`.
-  static func document(_ parts: [OpenAPIPart], _ form: Form, title: String, version: String)
+  static func document(_ parts: [OpenAPIPart], _ form: Format, title: String, version: String)
     -> Bytes
   {
     guard form != .v2Protobuf else {
-      return Bytes(joining: [GnosticEncoding.head(title, version)] + parts.map(\.paths))
+      return Bytes(joining: [GnosticEncoding.documentHeader(title, version)] + parts.map(\.paths))
     }
-    func joined(_ members: [Bytes]) -> [Bytes] {
+    func commaSeparated(_ members: [Bytes]) -> [Bytes] {
       Array(members.filter { !$0.isEmpty }.flatMap { [",", $0] }.dropFirst())
     }
     let standard = form == .v2 ? #""swagger":"2.0""# : #""openapi":"3.0.0""#
@@ -44,22 +44,22 @@ struct OpenAPIPart: Sendable {
     let middle: Bytes = form == .v2 ? #"},"definitions":{"# : #"},"components":{"schemas":{"#
     let end: Bytes = form == .v2 ? "}}" : "}}}"
     return Bytes(
-      joining: [Bytes(head)] + joined(parts.map(\.paths)) + [middle] + joined(parts.map(\.schemas))
+      joining: [Bytes(head)] + commaSeparated(parts.map(\.paths)) + [middle] + commaSeparated(parts.map(\.schemas))
         + [end])
   }
 
   /// Returns the schemas of these built-in types and of all types that they reference.
   static func schemas(of types: [String], _ schemas: OpenAPISchemas) -> JSONObject {
     JSONObject(
-      distinct: OpenAPISchemas.closure(of: types).map {
-        .init(name: OpenAPISchemas.name($0.name), value: schemas.schema($0))
+      distinct: OpenAPISchemas.transitivelyReferencedTypes(of: types).map {
+        .init(name: OpenAPISchemas.definitionName($0.name), value: schemas.schema($0))
       })
   }
 }
 
 extension CustomResource {
-  private final class Parts: Sendable {
-    let cache = Guarded<[OpenAPIPart.Form: OpenAPIPart]>([:])
+  private final class OpenAPIPartCache: Sendable {
+    let cache = Guarded<[OpenAPIPart.Format: OpenAPIPart]>([:])
   }
 
   /// The served versions that no built-in resource shadows.
@@ -72,15 +72,15 @@ extension CustomResource {
   }
 
   /// Returns the part, which is created on first use and cached until the CRD changes.
-  func part(_ form: OpenAPIPart.Form) -> OpenAPIPart {
-    derivedValues.value { Parts() }.cache.with { cache in
-      let part = cache[form] ?? makePart(form)
+  func openAPIPart(_ form: OpenAPIPart.Format) -> OpenAPIPart {
+    derivedValues.value { OpenAPIPartCache() }.cache.withLock { cache in
+      let part = cache[form] ?? makeOpenAPIPart(form)
       cache[form] = part
       return part
     }
   }
 
-  private func makePart(_ form: OpenAPIPart.Form) -> OpenAPIPart {
+  private func makeOpenAPIPart(_ form: OpenAPIPart.Format) -> OpenAPIPart {
     let requestedVersion: String? = if case .v3(let version) = form { version } else { nil }
     let style = CustomKindSchema(schemas: requestedVersion == nil ? .v2 : .v3)
     var (paths, schemas) = (JSONObject(), JSONObject())
@@ -96,9 +96,9 @@ extension CustomResource {
         version: GroupVersion(group: kind.group, version: kind.version, resources: [resource]),
         customList: list)
       for path in operations.paths.members { paths[path.name] = path.value }
-      schemas[CustomKindSchema.name(kind.name, in: kind)] = style.object(
+      schemas[CustomKindSchema.schemaName(kind.name, in: kind)] = style.objectSchema(
         kind, schema: version.schemaJSON, selectableFields: version.selectableFields)
-      schemas[CustomKindSchema.name(list, in: kind)] = style.list(list, of: kind)
+      schemas[CustomKindSchema.schemaName(list, in: kind)] = style.listSchema(list, of: kind)
     }
     return OpenAPIPart(paths: paths, schemas: schemas, form)
   }
@@ -111,6 +111,6 @@ extension CustomResource {
     }
     let text = ([ProductVersion.text] + states).joined(separator: " ")
     let newest = definitions.map(\.definition.object.modRevision).max() ?? 0
-    return Hex.digits(UInt64(CRC32C.checksum(Bytes(text)))) + String(newest)
+    return Hex.zeroPadded(UInt64(CRC32C.checksum(Bytes(text)))) + String(newest)
   }
 }

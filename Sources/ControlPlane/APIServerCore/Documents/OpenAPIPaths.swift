@@ -20,23 +20,23 @@ struct OpenAPIPaths: Sendable {
         : "\(root)/\(kind.plural)"
       if kind.isNamespaced, resource.verbs.contains("list") {
         paths["\(root)/\(kind.plural)"] = .object(
-          item([("get", "list")], resource, parameters: []))
+          pathItem([("get", "list")], resource, parameters: []))
       }
       let namespaceParameters = kind.isNamespaced ? [Self.pathParameter("namespace")] : []
       let collection = [("get", "list"), ("post", "create"), ("delete", "deletecollection")]
         .filter { resource.verbs.contains($0.1) }
       if !collection.isEmpty {
-        paths[base] = .object(item(collection, resource, parameters: namespaceParameters))
+        paths[base] = .object(pathItem(collection, resource, parameters: namespaceParameters))
       }
       let own = [("get", "get"), ("put", "update"), ("patch", "patch"), ("delete", "delete")]
         .filter { resource.verbs.contains($0.1) }
       let named = namespaceParameters + [Self.pathParameter("name")]
-      if !own.isEmpty { paths["\(base)/{name}"] = .object(item(own, resource, parameters: named)) }
+      if !own.isEmpty { paths["\(base)/{name}"] = .object(pathItem(own, resource, parameters: named)) }
       for subresource in resource.subresources {
         let verbs = [("get", "get"), ("post", "create"), ("put", "update"), ("patch", "patch")]
           .filter { subresource.verbs.contains($0.1) }
         paths["\(base)/{name}/\(subresource.name)"] = .object(
-          item(verbs, resource, of: subresource, parameters: named))
+          pathItem(verbs, resource, of: subresource, parameters: named))
       }
     }
     return paths
@@ -49,43 +49,43 @@ struct OpenAPIPaths: Sendable {
       kinds += resource.subresources
         .filter { Self.connectionParameters($0) == nil }.map(\.kind)
     }
-    let own = kinds.compactMap { Self.type($0)?.name }
+    let own = kinds.compactMap { Self.typeSchema($0)?.name }
     let lists = version.resources.filter { $0.verbs.contains("list") }.compactMap {
-      Self.type("\($0.kind.apiVersion)/\($0.kind.name)List")?.name
+      Self.typeSchema("\($0.kind.apiVersion)/\($0.kind.name)List")?.name
     }
     return own + lists + ["meta.v1.DeleteOptions", "meta.v1.Status", "meta.v1.Patch"]
       + ["meta.v1.WatchEvent"]
   }
 
-  private static func type(_ kind: String) -> TypeSchema? {
-    let (group, version, name) = KindText.parts(kind)
+  private static func typeSchema(_ kind: String) -> TypeSchema? {
+    let (group, version, name) = KindReferenceParser.parse(kind)
     return Schema.kubernetes.type(
       apiVersion: group.isEmpty ? version : "\(group)/\(version)", kind: name)
   }
 
   // MARK: - Operations
 
-  private func item(
+  private func pathItem(
     _ methods: [(method: String, verb: String)], _ resource: Resource,
     of subresource: Resource.Subresource? = nil, parameters: [JSONValue]
   ) -> JSONObject {
     var object = JSONObject()
     for (method, verb) in methods {
-      object[method] = operation(verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
+      object[method] = operationObject(verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
     }
     if !parameters.isEmpty {
-      object["parameters"] = .array(parameters.map { parameter($0) })
+      object["parameters"] = .array(parameters.map { convertedParameter($0) })
     }
     return object
   }
 
-  private func operation(
+  private func operationObject(
     _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?,
     isAllNamespaces: Bool
   ) -> JSONValue {
     let kind = resource.kind
     let kindText = subresource?.kind ?? "\(kind.apiVersion)/\(kind.name)"
-    let (group, version, name) = KindText.parts(kindText)
+    let (group, version, name) = KindReferenceParser.parse(kindText)
     var object = JSONObject()
     object["operationId"] = .string(
       operationID(verb, resource, subresource, isAllNamespaces: isAllNamespaces))
@@ -96,13 +96,13 @@ struct OpenAPIPaths: Sendable {
       group, version, name)
     if let parameters = subresource.flatMap(Self.connectionParameters) {
       object["x-kubernetes-action"] = "connect"
-      object["parameters"] = .array(parameters.map { parameter(Self.query($0, $1)) })
+      object["parameters"] = .array(parameters.map { convertedParameter(Self.queryParameter($0, $1)) })
       object["responses"] = ["200": ["description": "OK"], "401": ["description": "Unauthorized"]]
       return .object(object)
     }
-    object["parameters"] = .array(Self.options(verb).map { parameter($0) })
+    object["parameters"] = .array(Self.optionParameters(verb).map { convertedParameter($0) })
     if kind.isCustom { object["description"] = .string(Self.summary(verb, kind, subresource)) }
-    let status = OpenAPISchemas.name("meta.v1.Status")
+    let status = OpenAPISchemas.definitionName("meta.v1.Status")
     let type = schemaName(kindText, kind) ?? status
     let list = "\(kind.apiVersion)/\(customList ?? kind.name + "List")"
     let responseType =
@@ -112,17 +112,17 @@ struct OpenAPIPaths: Sendable {
       default: type
       }
     switch verb {
-    case "create", "update": addBody(type, objectTypes, to: &object)
-    case "patch": addBody(OpenAPISchemas.name("meta.v1.Patch"), patchTypes, to: &object)
+    case "create", "update": addRequestBody(type, objectTypes, to: &object)
+    case "patch": addRequestBody(OpenAPISchemas.definitionName("meta.v1.Patch"), patchTypes, to: &object)
     case "delete", "deletecollection":
-      addBody(OpenAPISchemas.name("meta.v1.DeleteOptions"), objectTypes, to: &object)
+      addRequestBody(OpenAPISchemas.definitionName("meta.v1.DeleteOptions"), objectTypes, to: &object)
     default: break
     }
     var responses = JSONObject()
     for code in verb == "create"
       ? ["200", "201", "202"] : verb == "list" || verb == "get" ? ["200"] : ["200", "201"]
     {
-      responses[code] = response(responseType)
+      responses[code] = responseObject(responseType)
     }
     responses["401"] = ["description": "Unauthorized"]
     object["responses"] = .object(responses)
@@ -131,9 +131,9 @@ struct OpenAPIPaths: Sendable {
 
   /// Returns the name under which the schema of a kind such as `apps/v1/Deployment` is published.
   private func schemaName(_ text: String, _ kind: Kind) -> String? {
-    let (group, _, name) = KindText.parts(text)
-    if kind.isCustom, group == kind.group { return CustomKindSchema.name(name, in: kind) }
-    return Self.type(text).map { OpenAPISchemas.name($0.name) }
+    let (group, _, name) = KindReferenceParser.parse(text)
+    if kind.isCustom, group == kind.group { return CustomKindSchema.schemaName(name, in: kind) }
+    return Self.typeSchema(text).map { OpenAPISchemas.definitionName($0.name) }
   }
 
   private static func summary(_ verb: String, _ kind: Kind, _ part: Resource.Subresource?) -> String
@@ -162,10 +162,10 @@ struct OpenAPIPaths: Sendable {
       + ["application/apply-patch+yaml"]
   }
 
-  private func addBody(_ type: String, _ mediaTypes: [String], to object: inout JSONObject) {
+  private func addRequestBody(_ type: String, _ mediaTypes: [String], to object: inout JSONObject) {
     switch schemas.version {
     case .v3:
-      object["requestBody"] = ["content": content(type, mediaTypes), "required": true]
+      object["requestBody"] = ["content": contentObject(type, mediaTypes), "required": true]
     case .v2:
       object["consumes"] = .array(mediaTypes.map(JSONValue.string))
       let body: JSONValue = [
@@ -175,14 +175,14 @@ struct OpenAPIPaths: Sendable {
     }
   }
 
-  private func response(_ type: String) -> JSONValue {
+  private func responseObject(_ type: String) -> JSONValue {
     switch schemas.version {
-    case .v3: ["description": "OK", "content": content(type, objectTypes)]
+    case .v3: ["description": "OK", "content": contentObject(type, objectTypes)]
     case .v2: ["description": "OK", "schema": schemas.reference(named: type)]
     }
   }
 
-  private func content(_ type: String, _ mediaTypes: [String]) -> JSONValue {
+  private func contentObject(_ type: String, _ mediaTypes: [String]) -> JSONValue {
     var content = JSONObject()
     for mediaType in mediaTypes { content[mediaType] = ["schema": schemas.reference(named: type)] }
     return .object(content)
@@ -230,46 +230,46 @@ struct OpenAPIPaths: Sendable {
     _ subresource: Resource.Subresource
   ) -> [(name: String, type: String)]? {
     subresource.name == "proxy"
-      ? [("path", "string")] : PodConnection(rawValue: subresource.name)?.parameters
+      ? [("path", "string")] : PodConnectSubresource(rawValue: subresource.name)?.parameters
   }
 
   private static func pathParameter(_ name: String) -> JSONValue {
     ["name": .string(name), "in": "path", "required": true, "type": "string"]
   }
 
-  private static func query(_ name: String, _ type: String) -> JSONValue {
+  private static func queryParameter(_ name: String, _ type: String) -> JSONValue {
     ["name": .string(name), "in": "query", "type": .string(type)]
   }
 
-  private static func options(_ verb: String) -> [JSONValue] {
+  private static func optionParameters(_ verb: String) -> [JSONValue] {
     let selection = [
-      query("labelSelector", "string"), query("fieldSelector", "string"),
-      query("limit", "integer"), query("continue", "string"),
-      query("resourceVersion", "string"), query("resourceVersionMatch", "string"),
-      query("sendInitialEvents", "boolean"), query("timeoutSeconds", "integer"),
+      queryParameter("labelSelector", "string"), queryParameter("fieldSelector", "string"),
+      queryParameter("limit", "integer"), queryParameter("continue", "string"),
+      queryParameter("resourceVersion", "string"), queryParameter("resourceVersionMatch", "string"),
+      queryParameter("sendInitialEvents", "boolean"), queryParameter("timeoutSeconds", "integer"),
     ]
     let writing = [
-      query("dryRun", "string"), query("fieldManager", "string"),
-      query("fieldValidation", "string"),
+      queryParameter("dryRun", "string"), queryParameter("fieldManager", "string"),
+      queryParameter("fieldValidation", "string"),
     ]
     let deletion = [
-      query("dryRun", "string"), query("gracePeriodSeconds", "integer"),
-      query("orphanDependents", "boolean"), query("propagationPolicy", "string"),
+      queryParameter("dryRun", "string"), queryParameter("gracePeriodSeconds", "integer"),
+      queryParameter("orphanDependents", "boolean"), queryParameter("propagationPolicy", "string"),
     ]
     let own =
       switch verb {
-      case "list": selection + [query("watch", "boolean"), query("allowWatchBookmarks", "boolean")]
+      case "list": selection + [queryParameter("watch", "boolean"), queryParameter("allowWatchBookmarks", "boolean")]
       case "create", "update": writing
-      case "patch": writing + [query("force", "boolean")]
+      case "patch": writing + [queryParameter("force", "boolean")]
       case "delete": deletion
       case "deletecollection": deletion + selection
       default: [JSONValue]()
       }
-    return own + [query("pretty", "string")]
+    return own + [queryParameter("pretty", "string")]
   }
 
   /// Converts a parameter to this OpenAPI version. In v3, the type is nested in a schema.
-  private func parameter(_ value: JSONValue) -> JSONValue {
+  private func convertedParameter(_ value: JSONValue) -> JSONValue {
     guard schemas.version == .v3, var object = value.object, let type = object["type"] else {
       var object = value.object ?? JSONObject()
       object["uniqueItems"] = true

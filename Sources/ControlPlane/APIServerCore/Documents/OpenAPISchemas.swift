@@ -15,7 +15,7 @@ struct OpenAPISchemas: Sendable {
   // MARK: - Names
 
   /// `io.k8s.api.core.v1.Container`, as Kubernetes names its definitions.
-  static func name(_ type: String) -> String {
+  static func definitionName(_ type: String) -> String {
     switch type.prefix(while: { $0 != "." }) {
     case "meta": "io.k8s.apimachinery.pkg.apis.\(type)"
     case "resource": "io.k8s.apimachinery.pkg.api.\(type)"
@@ -27,7 +27,7 @@ struct OpenAPISchemas: Sendable {
     }
   }
 
-  func reference(_ type: String) -> JSONValue { reference(named: Self.name(type)) }
+  func reference(_ type: String) -> JSONValue { reference(named: Self.definitionName(type)) }
 
   func reference(named name: String) -> JSONValue {
     let prefix = version == .v2 ? "#/definitions/" : "#/components/schemas/"
@@ -38,7 +38,7 @@ struct OpenAPISchemas: Sendable {
 
   func schema(_ type: TypeSchema) -> JSONValue {
     var object = JSONObject()
-    if let text = SchemaDescriptions.kubernetes.type(type.name) {
+    if let text = SchemaDescriptions.kubernetes.typeDescription(type.name) {
       object["description"] = .string(text)
     }
     switch type.form {
@@ -65,9 +65,9 @@ struct OpenAPISchemas: Sendable {
     }
     if type.isAtomic { object["x-kubernetes-map-type"] = "atomic" }
     if !type.unions.isEmpty {
-      object["x-kubernetes-unions"] = .array(type.unions.map(union))
+      object["x-kubernetes-unions"] = .array(type.unions.map(unionExtension))
     }
-    let kinds = type.kinds.flatMap(kindNames)
+    let kinds = type.kinds.flatMap(groupVersionKinds)
     if !kinds.isEmpty { object["x-kubernetes-group-version-kind"] = .array(kinds) }
     return .object(object)
   }
@@ -76,14 +76,14 @@ struct OpenAPISchemas: Sendable {
     object["type"] = "object"
     var properties = JSONObject()
     for field in type.fields {
-      properties[field.name] = property(field, of: type)
+      properties[field.name] = propertySchema(field, of: type)
     }
     if !properties.isEmpty { object["properties"] = .object(properties) }
     let required = type.fields.filter(\.isRequired).map(\.name)
     if !required.isEmpty { object["required"] = .array(required.map(JSONValue.string)) }
   }
 
-  private func union(_ union: TypeSchema.Union) -> JSONValue {
+  private func unionExtension(_ union: TypeSchema.Union) -> JSONValue {
     var members = JSONObject()
     for member in union.members { members[member.field] = .string(member.value) }
     return [
@@ -93,9 +93,9 @@ struct OpenAPISchemas: Sendable {
 
   /// Returns the GVKs of a kind. A kind that exists in every group (`*/`) is listed for each served
   /// version.
-  private func kindNames(_ text: String) -> [JSONValue] {
+  private func groupVersionKinds(_ text: String) -> [JSONValue] {
     guard text.hasPrefix("*/") else {
-      let (group, version, kind) = KindText.parts(text)
+      let (group, version, kind) = KindReferenceParser.parse(text)
       return [Self.groupVersionKind(group, version, kind)]
     }
     return GroupVersion.published.map {
@@ -109,8 +109,8 @@ struct OpenAPISchemas: Sendable {
 
   // MARK: - Fields
 
-  private func property(_ field: FieldSchema, of type: TypeSchema) -> JSONValue {
-    var object = value(field.type, isField: true)
+  private func propertySchema(_ field: FieldSchema, of type: TypeSchema) -> JSONValue {
+    var object = valueSchema(field.type, isField: true)
     if !field.allowed.isEmpty {
       let allowed = JSONValue.array(field.allowed.map(JSONValue.string))
       switch field.type {
@@ -123,7 +123,7 @@ struct OpenAPISchemas: Sendable {
       default: object["enum"] = allowed
       }
     }
-    if let text = SchemaDescriptions.kubernetes.field(field.name, of: type.name) {
+    if let text = SchemaDescriptions.kubernetes.fieldDescription(field.name, of: type.name) {
       object["description"] = .string(text)
     }
     if let value = field.defaultValue { object["default"] = value }
@@ -150,7 +150,7 @@ struct OpenAPISchemas: Sendable {
   }
 
   /// Version 3 allows nothing next to a reference, so a field's reference is wrapped in `allOf`.
-  private func value(_ type: FieldType, isField: Bool = false) -> JSONObject {
+  private func valueSchema(_ type: FieldType, isField: Bool = false) -> JSONObject {
     var object = JSONObject()
     switch type {
     case .string: object["type"] = "string"
@@ -168,10 +168,10 @@ struct OpenAPISchemas: Sendable {
       }
     case .list(let element):
       object["type"] = "array"
-      object["items"] = .object(value(element))
+      object["items"] = .object(valueSchema(element))
     case .map(let element):
       object["type"] = "object"
-      object["additionalProperties"] = .object(value(element))
+      object["additionalProperties"] = .object(valueSchema(element))
     }
     return object
   }
@@ -179,23 +179,23 @@ struct OpenAPISchemas: Sendable {
   // MARK: - Closures
 
   /// Returns these types and all types that they reference, sorted by name.
-  static func closure(of names: [String]) -> [TypeSchema] {
+  static func transitivelyReferencedTypes(of names: [String]) -> [TypeSchema] {
     var seen: Set<String> = []
     var open = names
     var found: [TypeSchema] = []
     while let name = open.popLast() {
       guard seen.insert(name).inserted, let type = Schema.kubernetes.type(name) else { continue }
       found.append(type)
-      for field in type.fields { open += Self.names(in: field.type) }
+      for field in type.fields { open += Self.referencedTypeNames(in: field.type) }
       if type.form == .schemaOrSchemas { open.append("apiextensions.v1.JSONSchemaProps") }
     }
     return found.sorted { $0.name < $1.name }
   }
 
-  private static func names(in type: FieldType) -> [String] {
+  private static func referencedTypeNames(in type: FieldType) -> [String] {
     switch type {
     case .object(let name): [name]
-    case .list(let element), .map(let element): names(in: element)
+    case .list(let element), .map(let element): referencedTypeNames(in: element)
     case .string, .bytes, .int32, .int64, .double, .boolean, .any: []
     }
   }

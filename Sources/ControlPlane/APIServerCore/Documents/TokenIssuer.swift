@@ -4,7 +4,7 @@ import JSON
 
 /// Serves the issuer and the signing keys of service account tokens to external verifiers (OpenID
 /// Connect Discovery 1.0 §4, RFC 7517).
-enum TokenIssuer {
+enum TokenIssuerDiscovery {
   static let paths = [configurationPath, keysPath]
   private static let configurationPath = "/.well-known/openid-configuration"
   private static let keysPath = "/openid/v1/jwks"
@@ -12,12 +12,12 @@ enum TokenIssuer {
 
   /// Returns nil for any other path, or if there are no keys.
   static func response(
-    _ exchange: Exchange, _ settings: APISettings
+    _ exchange: RequestState, _ settings: APISettings
   ) throws(APIStatus) -> APIResponse? {
     guard let keys = settings.tokenKeys else { return nil }
     switch exchange.info.target.path {
     case configurationPath:
-      return makeResponse(configuration(exchange.request.authority, settings), "json")
+      return makeResponse(openIDConfiguration(exchange.request.authority, settings), "json")
     case keysPath:
       guard AcceptClause.clauses(exchange.request.fields).contains(where: accepts) else {
         throw APIStatus(
@@ -30,11 +30,11 @@ enum TokenIssuer {
     }
   }
 
-  private static func accepts(_ clause: AcceptClause) -> Bool { clause.includes(keysType) }
+  private static func accepts(_ clause: AcceptClause) -> Bool { clause.acceptsSubtype(keysType) }
 
   /// The key URL uses the authority of the request, because a server may be reachable under many
   /// names.
-  private static func configuration(_ authority: String, _ settings: APISettings) -> Bytes {
+  private static func openIDConfiguration(_ authority: String, _ settings: APISettings) -> Bytes {
     let document: JSONValue = [
       "issuer": .string(settings.issuer), "jwks_uri": .string("https://\(authority)\(keysPath)"),
       "response_types_supported": ["id_token"], "subject_types_supported": ["public"],

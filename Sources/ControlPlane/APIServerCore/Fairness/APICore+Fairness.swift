@@ -11,7 +11,7 @@ extension APICore {
   private static let handlerCost = 4
 
   /// Returns false if the request must wait. It is resumed when it can proceed.
-  mutating func acquireSeatAndSlice(_ exchange: inout Exchange) -> Bool {
+  mutating func acquireSeatAndTimeSlice(_ exchange: inout RequestState) -> Bool {
     if !exchange.isClassified, let user = exchange.user {
       exchange.isClassified = true
       switch flows.admit(exchange.id, of: user, exchange.info, now: now.instant) {
@@ -23,9 +23,9 @@ extension APICore {
       }
     }
     guard Self.isExpensive(exchange) else { return true }
-    let claim = flows.claim(of: exchange.id)
+    let claim = flows.chargeTarget(of: exchange.id)
     guard sliceHolder.take() == exchange.id || sharing.isFree else {
-      sharing.add(exchange.id, claim)
+      sharing.enqueue(exchange.id, claim)
       return false
     }
     sharing.charge(Self.handlerCost + exchange.request.body.count >> 10, to: claim)
@@ -33,12 +33,12 @@ extension APICore {
   }
 
   /// Charges an expensive request for the size of its complete response.
-  mutating func charge(_ response: APIResponse, of exchange: Exchange) {
+  mutating func chargeResponseCost(_ response: APIResponse, of exchange: RequestState) {
     guard response.body.count > Self.lightBodyBytesMax, Self.isExpensive(exchange) else { return }
-    sharing.charge(response.body.count >> 10, to: flows.claim(of: exchange.id))
+    sharing.charge(response.body.count >> 10, to: flows.chargeTarget(of: exchange.id))
   }
 
-  private static func isExpensive(_ exchange: Exchange) -> Bool {
+  private static func isExpensive(_ exchange: RequestState) -> Bool {
     switch exchange.info.verb {
     case .list, .watch, .deletecollection: true
     case .get, .head: exchange.info.resource == nil && exchange.info.target.parts.first == "openapi"
@@ -51,22 +51,22 @@ extension APICore {
   mutating func requeue(selecting selection: ListSelection, _ id: RequestID) {
     cache.labels.requestIndex(selection.scope, now: now.instant)
     exchanges[id]?.selection = selection
-    let claim = flows.claim(of: id)
-    sharing.add(id, claim)
-    sharing.charge(TimeSharing.sliceCost, to: claim)
+    let claim = flows.chargeTarget(of: id)
+    sharing.enqueue(id, claim)
+    sharing.charge(FairWorkScheduler.sliceCost, to: claim)
   }
 
   /// Sends one slice of a list or of a watch's initial objects. The next slice queues behind other
   /// requests.
   mutating func sendSlice(of id: RequestID) {
-    let claim = flows.claim(of: id)
-    if let effects = hub.slice(of: id, now, in: cache) {
-      sharing.charge(TimeSharing.sliceCost, to: claim)
+    let claim = flows.chargeTarget(of: id)
+    if let effects = hub.sendInitialSlice(of: id, now, in: cache) {
+      sharing.charge(FairWorkScheduler.sliceCost, to: claim)
       return emit(effects)
     }
     if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
-    guard let slice = lists.slice(id) else { return }
-    if slice.hasMore { sharing.add(id, claim) }
+    guard let slice = lists.encodeNextSlice(id) else { return }
+    if slice.hasMore { sharing.enqueue(id, claim) }
     sharing.charge(slice.cost, to: claim)
     emit(slice.effects)
   }
@@ -76,15 +76,15 @@ extension APICore {
   mutating func dispatchQueued() {
     while true {
       resumeQueuedWriters()
-      if let id = rejectedByFlowControl.popFirst() ?? flows.nextOverdue(now: now.instant) {
-        if isOpen(id) { respond(id, FlowControl.tooManyRequests) }
-      } else if let id = flows.nextSeated(now: now.instant) {
-        advance(id)
+      if let id = rejectedByFlowControl.popFirst() ?? flows.removeNextTimedOut(now: now.instant) {
+        if isAwaitingResponse(id) { respond(id, FlowControl.tooManyRequests) }
+      } else if let id = flows.seatNextRequest(now: now.instant) {
+        advanceRequest(id)
       } else if let id = lists.unblocked.popFirst() {
-        sharing.add(id, flows.claim(of: id))
-      } else if let id = sharing.next() {
+        sharing.enqueue(id, flows.chargeTarget(of: id))
+      } else if let id = sharing.nextRequest() {
         sliceHolder = id
-        if isOpen(id) { advance(id) } else { sendSlice(of: id) }
+        if isAwaitingResponse(id) { advanceRequest(id) } else { sendSlice(of: id) }
         sliceHolder = nil
       } else {
         return

@@ -21,19 +21,19 @@ struct FlowControl: Sendable {
   private var levels: [String: PriorityLevel] = [:]
   /// The round-robin order in which the levels get borrowed seats.
   private var levelNames: [String] = []
-  private var tickets: [RequestID: Ticket] = [:]
+  private var tickets: [RequestID: RequestEntry] = [:]
   /// The times at which requests are rejected if they are still queued.
   private var deadlines = Deque<(id: RequestID, at: Instant)>()
   private var waitingCount = 0
   private var metrics = FlowMetrics()
 
-  enum Admission: Hashable, Sendable {
+  enum AdmissionResult: Hashable, Sendable {
     case seated
     case queued
     case rejected
   }
 
-  private struct Ticket: Sendable {
+  private struct RequestEntry: Sendable {
     let schema: FlowSchema
     let flow: UInt64
     var state = State.unseated
@@ -146,12 +146,12 @@ struct FlowControl: Sendable {
   /// Classifies a request. A queued request is later returned by `nextSeated` or `nextOverdue`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
-  ) -> Admission {
+  ) -> AdmissionResult {
     let schema = schemas.first { $0.matches(user, info) } ?? Self.catchAllSchema
-    var ticket = Ticket(schema: schema, flow: schema.flow(of: user, info))
+    var ticket = RequestEntry(schema: schema, flow: schema.flowHash(of: user, info))
     defer { tickets[id] = ticket }
-    if levels[schema.level]?.hasWaiting == false, hasSeat(schema.level) {
-      seat(&ticket, after: .zero)
+    if levels[schema.level]?.hasWaiting == false, hasFreeSeat(schema.level) {
+      assignSeat(&ticket, after: .zero)
       return .seated
     }
     guard levels[schema.level]?.settings.queueCount != 0 else {
@@ -170,32 +170,32 @@ struct FlowControl: Sendable {
   }
 
   /// Seats one queued request, if possible. A level's own seats are used before borrowed ones.
-  mutating func nextSeated(now: Instant) -> RequestID? {
+  mutating func seatNextRequest(now: Instant) -> RequestID? {
     guard waitingCount > 0 else { return nil }
     let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
     guard
       let name = waiting.first(where: { levels[$0]?.hasOwnSeat == true })
-        ?? waiting.first(where: hasSeat),
+        ?? waiting.first(where: hasFreeSeat),
       let id = levels[name]?.dequeue(), var ticket = tickets[id],
       case .queued(_, let since) = ticket.state
     else { return nil }
     levelNames = levelNames.filter { $0 != name } + [name]
     metrics[ticket.schema].waiting -= 1
     waitingCount -= 1
-    seat(&ticket, after: now - since)
+    assignSeat(&ticket, after: now - since)
     tickets[id] = ticket
     return id
   }
 
   /// Removes one request that has waited too long from its queue.
-  mutating func nextOverdue(now: Instant) -> RequestID? {
+  mutating func removeNextTimedOut(now: Instant) -> RequestID? {
     while let first = deadlines.first {
       guard case .queued? = tickets[first.id]?.state else {
         _ = deadlines.popFirst()
         continue
       }
       guard first.at <= now else { return nil }
-      release(first.id, as: .timeOut)
+      releaseSeat(first.id, as: .timeOut)
       return first.id
     }
     return nil
@@ -204,29 +204,29 @@ struct FlowControl: Sendable {
   var nextDue: Instant? { deadlines.first?.at }
 
   /// Releases the request's seat, or removes it from its queue for `reason`.
-  mutating func release(_ id: RequestID, as reason: FlowMetrics.RejectionReason = .cancelled) {
+  mutating func releaseSeat(_ id: RequestID, as reason: FlowMetrics.RejectionReason = .cancelled) {
     guard let ticket = tickets[id] else { return }
     tickets[id]?.state = .unseated
-    vacate(id, ticket, reason)
+    releaseSeatOrDequeue(id, ticket, reason)
   }
 
   /// Ends a request. Returns the headers that report its classification to the client.
   @discardableResult
   mutating func finish(_ id: RequestID) -> HeaderFields? {
     guard let ticket = tickets.removeValue(forKey: id) else { return nil }
-    vacate(id, ticket, .cancelled)
+    releaseSeatOrDequeue(id, ticket, .cancelled)
     return ticket.schema.fields
   }
 
-  func fields(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
+  func responseHeaders(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
 
   /// Returns the level and flow that the request's processing time is charged to.
-  func claim(of id: RequestID) -> TimeSharing.Claim {
-    let ticket = tickets[id] ?? Ticket(schema: Self.catchAllSchema, flow: 0)
+  func chargeTarget(of id: RequestID) -> FairWorkScheduler.ChargeTarget {
+    let ticket = tickets[id] ?? RequestEntry(schema: Self.catchAllSchema, flow: 0)
     let settings = levels[ticket.schema.level]?.settings
-    return TimeSharing.Claim(
+    return FairWorkScheduler.ChargeTarget(
       level: ticket.schema.level,
-      weight: settings?.isExempt == true ? TimeSharing.exemptWeight : max(1, settings?.shares ?? 1),
+      weight: settings?.isExempt == true ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1),
       flow: ticket.flow)
   }
 
@@ -236,19 +236,19 @@ struct FlowControl: Sendable {
 
   // MARK: - Seats
 
-  private func hasSeat(_ name: String) -> Bool {
+  private func hasFreeSeat(_ name: String) -> Bool {
     guard let level = levels[name] else { return false }
     return level.hasOwnSeat || level.mayBorrow && levels.values.reduce(0) { $0 + $1.spareSeats } > 0
   }
 
-  private mutating func seat(_ ticket: inout Ticket, after wait: Duration) {
+  private mutating func assignSeat(_ ticket: inout RequestEntry, after wait: Duration) {
     ticket.state = .seated
     levels[ticket.schema.level]?.usedSeats += 1
-    metrics[ticket.schema].seat(after: wait)
+    metrics[ticket.schema].recordSeated(after: wait)
   }
 
-  private mutating func vacate(
-    _ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.RejectionReason
+  private mutating func releaseSeatOrDequeue(
+    _ id: RequestID, _ ticket: RequestEntry, _ reason: FlowMetrics.RejectionReason
   ) {
     switch ticket.state {
     case .unseated: break

@@ -3,7 +3,7 @@ import Base
 /// The flow control metrics of each flow schema, with kube-apiserver's names
 /// (apiserver/pkg/util/flowcontrol/metrics).
 struct FlowMetrics: Sendable {
-  private var rows: [Labels: Row] = [:]
+  private var rows: [Labels: SchemaMetrics] = [:]
 
   enum RejectionReason: String, CaseIterable, Sendable {
     case cancelled
@@ -21,11 +21,11 @@ struct FlowMetrics: Sendable {
     }
 
     var text: String {
-      "flow_schema=\(GoText.quoted(schema)),priority_level=\(GoText.quoted(level))"
+      "flow_schema=\(GoStringFormatting.quoted(schema)),priority_level=\(GoStringFormatting.quoted(level))"
     }
   }
 
-  struct Row: Sendable {
+  struct SchemaMetrics: Sendable {
     var waiting = 0
     var seated = 0
     var rejected: [RejectionReason: Int] = [:]
@@ -34,7 +34,7 @@ struct FlowMetrics: Sendable {
     /// The number of waits in each bucket, not cumulative.
     fileprivate var waits = [Int](repeating: 0, count: FlowMetrics.bounds.count)
 
-    mutating func seat(after wait: Duration) {
+    mutating func recordSeated(after wait: Duration) {
       let seconds = Double(wait.nanoseconds) / 1e9
       seated += 1
       dispatched += 1
@@ -46,9 +46,9 @@ struct FlowMetrics: Sendable {
   /// The bucket bounds of the wait histogram, in seconds.
   private static let bounds = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]
 
-  subscript(schema: FlowSchema) -> Row {
-    get { rows[Labels(schema)] ?? Row() }
-    _modify { yield &rows[Labels(schema), default: Row()] }
+  subscript(schema: FlowSchema) -> SchemaMetrics {
+    get { rows[Labels(schema)] ?? SchemaMetrics() }
+    _modify { yield &rows[Labels(schema), default: SchemaMetrics()] }
   }
 
   /// Removes the rows of deleted schemas that have no requests left.
@@ -60,25 +60,25 @@ struct FlowMetrics: Sendable {
   /// Returns the metrics in the Prometheus text format, with the nominal seats of each level.
   func render(seats: [(level: String, count: Int)]) -> String {
     let rows = rows.map { (labels: $0.text, row: $1) }.sorted { $0.labels < $1.labels }
-    func each(_ value: (Row) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }
+    func sampleLines(_ value: (SchemaMetrics) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }
     let rejections = rows.flatMap { labels, row in
       RejectionReason.allCases.compactMap { reason in
         row.rejected[reason].map { "{\(labels),reason=\"\(reason.rawValue)\"} \($0)" }
       }
     }
-    let limits = seats.map { "{priority_level=\(GoText.quoted($0))} \($1)" }
+    let limits = seats.map { "{priority_level=\(GoStringFormatting.quoted($0))} \($1)" }
     let families: [(name: String, type: String, help: String, lines: [String])] = [
-      ("current_executing_requests", "gauge", "Number of executing requests.", each(\.seated)),
-      ("current_executing_seats", "gauge", "Number of seats in use.", each(\.seated)),
-      ("current_inqueue_requests", "gauge", "Number of queued requests.", each(\.waiting)),
+      ("current_executing_requests", "gauge", "Number of executing requests.", sampleLines(\.seated)),
+      ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.seated)),
+      ("current_inqueue_requests", "gauge", "Number of queued requests.", sampleLines(\.waiting)),
       (
-        "dispatched_requests_total", "counter", "Number of dispatched requests.", each(\.dispatched)
+        "dispatched_requests_total", "counter", "Number of dispatched requests.", sampleLines(\.dispatched)
       ),
       ("nominal_limit_seats", "gauge", "Nominal number of seats of each priority level.", limits),
       ("rejected_requests_total", "counter", "Number of rejected requests.", rejections),
       (
         "request_wait_duration_seconds", "histogram", "Time that requests spent in a queue.",
-        rows.flatMap { Self.histogram("execute=\"true\",\($0)", $1) }
+        rows.flatMap { Self.histogramLines("execute=\"true\",\($0)", $1) }
       ),
     ]
     return families.map { family in
@@ -88,7 +88,7 @@ struct FlowMetrics: Sendable {
     }.joined()
   }
 
-  private static func histogram(_ labels: String, _ row: Row) -> [String] {
+  private static func histogramLines(_ labels: String, _ row: SchemaMetrics) -> [String] {
     var lines: [String] = []
     var count = 0
     for (bound, waits) in zip(bounds, row.waits) {

@@ -39,7 +39,7 @@ final class FlowSchema: Sendable {
     level = spec.priorityLevelConfiguration.name
     precedence = spec.matchingPrecedence == 0 ? 1000 : spec.matchingPrecedence
     distinguisher = spec.distinguisherMethod?.type ?? ""
-    rules = spec.rules.map(Self.rule)
+    rules = spec.rules.map(Self.parseRule)
     seed = UInt64(CRC32C.checksum(Bytes(name))) << 32
     fields =
       uid.isEmpty
@@ -50,7 +50,7 @@ final class FlowSchema: Sendable {
       ]
   }
 
-  private static func rule(_ policy: FlowcontrolV1.PolicyRulesWithSubjects) -> Rule {
+  private static func parseRule(_ policy: FlowcontrolV1.PolicyRulesWithSubjects) -> Rule {
     var rule = Rule()
     for subject in policy.subjects {
       if let user = subject.user { rule.users.append(user.name) }
@@ -78,7 +78,7 @@ final class FlowSchema: Sendable {
   }
 
   /// Returns a hash that identifies the request's flow. Collisions between flows are rare.
-  func flow(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
+  func flowHash(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
     switch distinguisher {
     case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))
     case "ByNamespace": seed | UInt64(CRC32C.checksum(Bytes(info.resource?.namespace ?? "")))
@@ -88,7 +88,7 @@ final class FlowSchema: Sendable {
 
   private static func matchesSubject(_ rule: Rule, _ user: UserInfo) -> Bool {
     rule.groups.contains { $0 == "*" || user.groups.contains(exactly: $0) }
-      || has(rule.users, user.name)
+      || containsOrWildcard(rule.users, user.name)
       || rule.userPrefixes.contains { user.name.hasPrefix(bytes: $0) }
   }
 
@@ -96,14 +96,14 @@ final class FlowSchema: Sendable {
     let verb = info.verb.rawValue
     guard let requested = info.resource else {
       return rule.paths.contains { verbs, paths in
-        has(verbs, verb) && paths.contains { covers($0, info.target.path) }
+        containsOrWildcard(verbs, verb) && paths.contains { covers($0, info.target.path) }
       }
     }
     return rule.resources.contains {
-      has($0.verbs, verb) && has($0.groups, requested.group)
-        && has($0.plurals, requested.qualifiedPlural)
+      containsOrWildcard($0.verbs, verb) && containsOrWildcard($0.groups, requested.group)
+        && containsOrWildcard($0.plurals, requested.qualifiedPlural)
         && (requested.namespace.isEmpty
-          ? $0.isClusterWide : has($0.namespaces, requested.namespace))
+          ? $0.isClusterWide : containsOrWildcard($0.namespaces, requested.namespace))
     }
   }
 
@@ -114,7 +114,7 @@ final class FlowSchema: Sendable {
     return path.hasPrefix(prefix.hasSuffix(bytes: "/") ? prefix : prefix + "/")
   }
 
-  private static func has(_ list: [String], _ value: String) -> Bool {
-    list.contains { $0 == "*" || $0.hasBytes(of: value) }
+  private static func containsOrWildcard(_ list: [String], _ value: String) -> Bool {
+    list.contains { $0 == "*" || $0.hasSameBytes(of: value) }
   }
 }

@@ -31,7 +31,7 @@ struct PriorityLevel: Sendable {
     var queueLengthMax = 0
 
     init(_ spec: FlowcontrolV1.PriorityLevelConfigurationSpec) {
-      func number(_ value: Int64?, atMost limit: Int) -> Int? {
+      func clampedInteger(_ value: Int64?, atMost limit: Int) -> Int? {
         value.map { min(max(Int($0), 0), limit) }
       }
       func count(_ value: Int64, default: Int, atMost limit: Int) -> Int {
@@ -40,9 +40,9 @@ struct PriorityLevel: Sendable {
       isExempt = spec.type == "Exempt"
       // An exempt level has a subset of the fields of a limited one.
       let bounds = (isExempt ? spec.exempt.map { .init($0.json) } : spec.limited) ?? .empty
-      shares = number(bounds.nominalConcurrencyShares, atMost: 1_000_000) ?? (isExempt ? 0 : 30)
-      lendablePercent = number(bounds.lendablePercent, atMost: 100) ?? 0
-      borrowingPercentMax = number(bounds.borrowingLimitPercent, atMost: 1_000_000)
+      shares = clampedInteger(bounds.nominalConcurrencyShares, atMost: 1_000_000) ?? (isExempt ? 0 : 30)
+      lendablePercent = clampedInteger(bounds.lendablePercent, atMost: 100) ?? 0
+      borrowingPercentMax = clampedInteger(bounds.borrowingLimitPercent, atMost: 1_000_000)
       guard bounds.limitResponse.type == "Queue" else { return }
       let queuing = bounds.limitResponse.queuing ?? .empty
       queueCount = count(queuing.queues, default: 64, atMost: 10_000_000)
@@ -61,28 +61,28 @@ struct PriorityLevel: Sendable {
   /// The number of seats that other levels may borrow now. It is negative while this level borrows.
   var spareSeats: Int {
     let free = nominalSeats - usedSeats
-    return min(settings.isExempt ? max(0, free) : free, percent(settings.lendablePercent))
+    return min(settings.isExempt ? max(0, free) : free, seatsForPercent(settings.lendablePercent))
   }
 
   var mayBorrow: Bool {
-    settings.borrowingPercentMax.map { usedSeats < nominalSeats + percent($0) } ?? true
+    settings.borrowingPercentMax.map { usedSeats < nominalSeats + seatsForPercent($0) } ?? true
   }
 
-  private func percent(_ percent: Int) -> Int { (nominalSeats * percent + 50) / 100 }
+  private func seatsForPercent(_ percent: Int) -> Int { (nominalSeats * percent + 50) / 100 }
 
   /// Returns the queue that the request joined, or nil if all of the flow's queues are full.
   mutating func enqueue(_ id: RequestID, of flow: UInt64) -> Int? {
     var random = PRNG(seed: flow)
     var hand: [Int] = []
     while hand.count < settings.handSize {
-      let candidate = random.below(settings.queueCount)
+      let candidate = random.randomBelow(settings.queueCount)
       if !hand.contains(candidate) { hand.append(candidate) }
     }
-    func length(_ queue: Int) -> Int { queues[queue]?.count ?? 0 }
-    guard let shortest = hand.min(by: { length($0) < length($1) }),
-      length(shortest) < settings.queueLengthMax
+    func queueLength(_ queue: Int) -> Int { queues[queue]?.count ?? 0 }
+    guard let shortest = hand.min(by: { queueLength($0) < queueLength($1) }),
+      queueLength(shortest) < settings.queueLengthMax
     else { return nil }
-    if length(shortest) == 0 { order.append(shortest) }
+    if queueLength(shortest) == 0 { order.append(shortest) }
     queues[shortest, default: []].append(id)
     return shortest
   }

@@ -7,14 +7,14 @@ import Base
 /// about one per iteration, and all other requests are served in between. Priority levels get
 /// slices in proportion to their shares. Flows in a level, and requests in a flow, are served
 /// round-robin.
-struct TimeSharing: Sendable {
+struct FairWorkScheduler: Sendable {
   /// The cost of one slice, which is also the budget of one iteration.
   static let sliceCost = 128
   /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100
 
   /// The level and flow that a piece of work is charged to.
-  struct Claim: Hashable, Sendable {
+  struct ChargeTarget: Hashable, Sendable {
     let level: String
     /// At least 1.
     let weight: Int
@@ -46,7 +46,7 @@ struct TimeSharing: Sendable {
     if waitingCount == 0, !levels.isEmpty { (levels, virtualTime) = ([:], 0) }
   }
 
-  mutating func add(_ id: RequestID, _ claim: Claim) {
+  mutating func enqueue(_ id: RequestID, _ claim: ChargeTarget) {
     var level = levels.removeValue(forKey: claim.level) ?? Level(start: virtualTime)
     level.start = max(level.start, virtualTime)
     if level.flows[claim.flow] == nil { level.order.append(claim.flow) }
@@ -57,7 +57,7 @@ struct TimeSharing: Sendable {
 
   /// Returns the next request to work on, or nil if none is waiting or the iteration's budget is
   /// used.
-  mutating func next() -> RequestID? {
+  mutating func nextRequest() -> RequestID? {
     guard waitingCount > 0, spent < Self.sliceCost else { return nil }
     let starts = levels.compactMap { $1.order.isEmpty ? nil : ($1.start, $0) }
     guard let (start, name) = starts.min(by: <), var level = levels.removeValue(forKey: name),
@@ -74,7 +74,7 @@ struct TimeSharing: Sendable {
     return id
   }
 
-  mutating func charge(_ cost: Int, to claim: Claim) {
+  mutating func charge(_ cost: Int, to claim: ChargeTarget) {
     spent += cost
     levels[claim.level]?.start += Double(cost) / Double(claim.weight)
   }

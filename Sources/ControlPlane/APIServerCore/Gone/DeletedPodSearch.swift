@@ -19,13 +19,13 @@ enum DeletedPodSearch {
 
   /// Returns the permission that a search requires, which is the permission to read pod logs.
   static func requiredPermission(in namespace: String, name: String) -> AccessAttributes {
-    let logs = AccessAttributes.Resource(
+    let logs = AccessAttributes.ResourceAttributes(
       plural: "pods", subresource: "log", namespace: namespace, name: name)
     return AccessAttributes(verb: "get", .resource(logs))
   }
 
-  static func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     guard requested.subresource.isEmpty, requested.name.isEmpty || !requested.namespace.isEmpty
     else {
@@ -37,7 +37,7 @@ enum DeletedPodSearch {
     let nodes = serving.view.objects(.node).filter(retainsDeletedPods)
     guard case .callAgents(let calls)? = exchange.pendingShellRequest,
       case .shell(.called(let outcomes))? = exchange.lastResult
-    else { return .callShell(.callAgents(nodes.compactMap { call(to: $0, query) })) }
+    else { return .callShell(.callAgents(nodes.compactMap { agentRequest(to: $0, query) })) }
 
     var bodies: [String: Bytes] = [:]
     for case (let call, .responded(let response)) in zip(calls, outcomes) {
@@ -47,7 +47,7 @@ enum DeletedPodSearch {
       merging: nodes.map { ($0.meta.name, bodies[$0.meta.name]) }, to: query)
     if !query.name.isEmpty {
       for (index, pod) in list.pods.enumerated() {
-        list.pods[index].add(storedEvents(about: pod, in: serving.view))
+        list.pods[index].mergeEvents(storedEvents(about: pod, in: serving.view))
       }
     }
     let fields: HeaderFields = [
@@ -59,7 +59,7 @@ enum DeletedPodSearch {
   /// Builds the query. A permission in a namespace does not extend to an earlier namespace of the
   /// same name.
   private static func query(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> DeletedPodQuery {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     var query: DeletedPodQuery
@@ -71,9 +71,9 @@ enum DeletedPodSearch {
       throw .badRequest(error.message)
     }
     let clusterWide = requiredPermission(in: "", name: requested.name)
-    if user.isMaster || serving.access.reason(user, may: clusterWide) != nil { return query }
+    if user.isMaster || serving.access.allowReason(user, may: clusterWide) != nil { return query }
     // The namespace may have been replaced since the request was authorized.
-    try Authorization.check(
+    try Authorization.requirePermission(
       user, may: requiredPermission(in: requested.namespace, name: requested.name), serving)
     guard let namespace = serving.view[ObjectKey(.namespace, name: requested.namespace)] else {
       throw APIStatus(.notFound(.namespace, name: requested.namespace))
@@ -84,11 +84,11 @@ enum DeletedPodSearch {
 
   private static func retainsDeletedPods(_ node: StoredObject) -> Bool {
     let runtime = CoreV1.Node(node).status.nodeInfo.containerRuntimeVersion
-    return PodLocation.agent(of: node) != nil && !runtime.hasPrefix("hollow")
+    return PodLocator.agentAddress(of: node) != nil && !runtime.hasPrefix("hollow")
   }
 
-  private static func call(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest? {
-    guard node.node?.isReady == true, let (address, port) = PodLocation.agent(of: node) else {
+  private static func agentRequest(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest? {
+    guard node.node?.isReady == true, let (address, port) = PodLocator.agentAddress(of: node) else {
       return nil
     }
     return AgentRequest(

@@ -41,7 +41,7 @@ public struct HistoryRequest: Sendable {
     target[parameter].flatMap { $0.isEmpty ? nil : $0 }
   }
 
-  public func check(_ attributes: AccessAttributes) throws(APIStatus) {
+  public func requirePermission(_ attributes: AccessAttributes) throws(APIStatus) {
     if !allows(attributes) { throw Authorization.forbidden(UserInfo(name: user), attributes) }
   }
 
@@ -50,7 +50,7 @@ public struct HistoryRequest: Sendable {
   }
 
   /// Returns nil for any other request.
-  static func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus)
+  static func handleRequest(_ exchange: RequestState, _ serving: ServerContext) throws(APIStatus)
     -> HandlerAction?
   {
     guard exchange.info.resource?.group == "history.keelson.dev", let user = exchange.user else {
@@ -58,7 +58,7 @@ public struct HistoryRequest: Sendable {
     }
     let request = HistoryRequest(
       exchange.info.target, user: user.name, view: serving.view, revision: serving.revision
-    ) { [access = serving.access] in user.isMaster || access.reason(user, may: $0) != nil }
+    ) { [access = serving.access] in user.isMaster || access.allowReason(user, may: $0) != nil }
     guard let request else { return nil }
     guard user != .anonymous, request.route != .records || user.isMaster else {
       throw Authorization.forbidden(user, Authorization.attributes(of: exchange.info))

@@ -7,7 +7,7 @@ import ReconcilerKit
 /// `proxy` trusts only Endpoints that point to pods. An administrator can add an exception with the
 /// ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`. Its keys are the Service's port
 /// names, and its values are IPv4 addresses with a port.
-enum HostService {
+enum HostBackedService {
   private static let linkLocal = IPv4Range(IPv4Address(bits: 0xA9FE_0000), prefixLength: 16)
 
   /// Returns the endpoint of such an exception, or nil. Link-local addresses, such as a cloud
@@ -25,7 +25,7 @@ enum HostService {
   }
 
   /// Returns the bearer token for the Service, from the Secret with the ConfigMap's name.
-  static func token(of service: StoredObject, in view: ClusterView) -> String? {
+  static func bearerToken(of service: StoredObject, in view: ClusterView) -> String? {
     let secret = view[key(.secret, of: service)].map(CoreV1.Secret.init)
     let token = secret?.data["token"].flatMap(Base64.decode)
     return token?.array.allSatisfy { $0 > 0x20 && $0 < 0x7F } == true ? token?.text : nil

@@ -12,8 +12,8 @@ enum NodeProxy {
     "metrics/controller-manager",
   ]
 
-  static func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     var path = requested.rest.map(PercentEncoding.encoded).joined(separator: "/")
     let isLog = requested.rest.first == "logs" && !requested.rest.contains("..")
@@ -28,7 +28,7 @@ enum NodeProxy {
     var parts = requested.name.split(byte: ":").map(String.init)
     if parts.count == 3, parts[0] == "https" { parts.removeFirst() }
     let node = parts.count == 2 ? parts[0] : requested.name
-    let (address, port) = try PodLocation.agent(of: node, for: "the kubelet API", in: serving.view)
+    let (address, port) = try PodLocator.agent(of: node, for: "the kubelet API", in: serving.view)
     guard parts.count != 2 || ["", "10250", "\(port)"].contains(parts[1]) else {
       throw .badRequest("a node's proxy can reach only the kubelet API, on port \(port)")
     }

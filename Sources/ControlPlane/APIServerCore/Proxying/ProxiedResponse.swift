@@ -6,7 +6,7 @@ public struct ProxiedResponse: RelayedResponse {
   /// An HTML page is buffered up to this size. A larger one is relayed with its links unchanged.
   static let pageBytesMax = 4 << 20
 
-  private let links: ProxyLinks
+  private let links: ProxyLinkRewriter
   private let isHead: Bool
   /// The buffered response, while none of it has been relayed.
   private var buffered: APIResponse?
@@ -17,11 +17,11 @@ public struct ProxiedResponse: RelayedResponse {
     isHead = request.method == "HEAD"
   }
 
-  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
+  public mutating func receiveHead(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
     let passed = HeaderFields(
       fields.endToEnd.map { field in
         field.name == "location"
-          ? HeaderField(field.name, Bytes(links.link(field.value.array[...]))) : field
+          ? HeaderField(field.name, Bytes(links.rewrittenLink(field.value.array[...]))) : field
       })
     let isPage =
       fields["content-type"]?.text.lowercased().hasPrefix("text/html") == true
@@ -31,7 +31,7 @@ public struct ProxiedResponse: RelayedResponse {
     return []
   }
 
-  public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
+  public mutating func receiveBody(_ bytes: Bytes) -> [ResponsePart] {
     guard let response = buffered else { return [.body(bytes, isLast: false)] }
     page += bytes.array
     guard page.count > Self.pageBytesMax else { return [] }
@@ -39,13 +39,13 @@ public struct ProxiedResponse: RelayedResponse {
     return [.head(response.status, response.fields), .body(Bytes(page), isLast: false)]
   }
 
-  public func end() -> [ResponsePart] {
+  public func receiveEnd() -> [ResponsePart] {
     guard var response = buffered else { return [.body(Bytes(), isLast: true)] }
-    response.body = Bytes(links.page(page))
+    response.body = Bytes(links.rewrittenPage(page))
     return [.complete(response)]
   }
 
-  public func failure(_ reason: String) -> APIResponse {
+  public func failureResponse(_ reason: String) -> APIResponse {
     APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
   }
 }

@@ -31,7 +31,7 @@ public struct ProxyDestination: Equatable, Sendable {
   ) throws(APIStatus) {
     let kind: Kind = requested.plural == "pods" ? .pod : .service
     let invalid = APIStatus.badRequest(
-      "invalid \(kind.name.lowercased()) request \(GoText.quoted(requested.name))")
+      "invalid \(kind.name.lowercased()) request \(GoStringFormatting.quoted(requested.name))")
     var parts = requested.name.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
     let scheme = parts.count == 3 ? parts.removeFirst() : ""
     guard parts.count <= 2, !parts[0].isEmpty, ["", "http", "https"].contains(scheme) else {
@@ -54,14 +54,14 @@ public struct ProxyDestination: Equatable, Sendable {
       (self.address, self.port) = (address, port)
     } else {
       let name = try Self.portName(requestedPort, of: object)
-      let onHost = HostService.endpoint(of: object, at: name, in: view)
+      let onHost = HostBackedService.endpoint(of: object, at: name, in: view)
       let found = onHost.map { [$0] } ?? Self.endpoints(of: object, at: name, in: view)
       guard !found.isEmpty else {
         throw Self.unavailable(
-          "no endpoints available for service \(GoText.quoted(requested.name))")
+          "no endpoints available for service \(GoStringFormatting.quoted(requested.name))")
       }
-      (address, port) = found[random.below(found.count)]
-      if onHost != nil { token = HostService.token(of: object, in: view) }
+      (address, port) = found[random.randomBelow(found.count)]
+      if onHost != nil { token = HostBackedService.bearerToken(of: object, in: view) }
     }
   }
 

@@ -1,5 +1,5 @@
 /// Rewrites a pod's links to its own paths so that they point through the proxy.
-struct ProxyLinks: Equatable, Sendable {
+struct ProxyLinkRewriter: Equatable, Sendable {
   /// The API server path that maps to the pod's root, without a trailing slash.
   let prefix: String
   /// The origins that the pod may use for itself, such as `http://10.244.0.7:80`.
@@ -14,7 +14,7 @@ struct ProxyLinks: Equatable, Sendable {
   private static let textElements: Set<String> = ["script", "style", "textarea", "title"]
 
   /// Returns the rewritten link. Relative links and links to other hosts are unchanged.
-  func link(_ link: ArraySlice<UInt8>) -> [UInt8] {
+  func rewrittenLink(_ link: ArraySlice<UInt8>) -> [UInt8] {
     let origin = origins.first { link.starts(with: "\($0)/".utf8) } ?? ""
     let path = link.dropFirst(origin.utf8.count)
     guard path.starts(with: "/".utf8), !path.starts(with: "//".utf8) else { return Array(link) }
@@ -23,14 +23,14 @@ struct ProxyLinks: Equatable, Sendable {
 
   /// Returns a page of HTML with its links rewritten, and every other byte as it was. The page is
   /// returned unchanged if it would grow too much, because the client chooses the prefix.
-  func page(_ page: [UInt8]) -> [UInt8] {
+  func rewrittenPage(_ page: [UInt8]) -> [UInt8] {
     var rewritten: [UInt8] = []
     var copied = 0
-    var markup = Markup(rest: page[...])
+    var markup = HTMLScanner(rest: page[...])
     while let element = markup.nextElement() {
       while let (name, value) = markup.nextAttribute() {
         guard Self.attributes.contains(name) else { continue }
-        rewritten += page[copied..<value.startIndex] + link(value)
+        rewritten += page[copied..<value.startIndex] + rewrittenLink(value)
         copied = value.endIndex
         guard rewritten.count <= 4 * ProxiedResponse.pageBytesMax else { return page }
       }
@@ -41,7 +41,7 @@ struct ProxyLinks: Equatable, Sendable {
 }
 
 /// Finds the start tags of HTML and their attributes, in one pass over its bytes (HTML §13.2.5).
-private struct Markup {
+private struct HTMLScanner {
   var rest: ArraySlice<UInt8>
 
   /// Advances past the name of the next start tag, and returns the name in lowercase.

@@ -10,7 +10,7 @@ public struct ProxyRequest: Equatable, Sendable {
   /// The client's headers, without credentials and hop-by-hop headers.
   public let fields: HeaderFields
   public let body: Bytes
-  let links: ProxyLinks
+  let links: ProxyLinkRewriter
 
   /// Headers that are not forwarded. The pod must not receive credentials, and compression would
   /// prevent link rewriting. The other headers are regenerated.
@@ -21,8 +21,8 @@ public struct ProxyRequest: Equatable, Sendable {
 
   /// Handles an authorized request. Throws 400 for an invalid name, 404 for an unknown object, and
   /// 503 for a Service without a ready pod.
-  static func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext,
+  static func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext,
     random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard !requested.namespace.isEmpty, !requested.isWatchPath else { throw .noSuchPath }
@@ -34,7 +34,7 @@ public struct ProxyRequest: Equatable, Sendable {
     guard exchange.isFresh else { return .refresh }
     let destination = try ProxyDestination(requested, in: serving.view, random: &random)
     let request = exchange.request
-    let (prefix, target) = split(
+    let (prefix, target) = splitTarget(
       request.target, afterParts: exchange.info.target.parts.count - requested.rest.count)
     let isRootless = !target.hasPrefix(bytes: "/")
     if isRootless, exchange.info.verb == .get, request.fields.upgrades.isEmpty {
@@ -43,17 +43,17 @@ public struct ProxyRequest: Equatable, Sendable {
       let location = Bytes("\(prefix)/\(target)")
       return .respond(APIResponse(StatusCode(rawValue: 301), ["location": location]))
     }
-    var fields = fields(of: request)
+    var fields = forwardedHeaders(of: request)
     if let token = destination.token { fields.append("authorization", Bytes("Bearer " + token)) }
     return .proxy(
       ProxyRequest(
         destination: destination, method: request.method,
         target: isRootless ? "/" + target : target, fields: fields, body: request.body,
-        links: ProxyLinks(prefix: prefix, origins: destination.origins)))
+        links: ProxyLinkRewriter(prefix: prefix, origins: destination.origins)))
   }
 
   /// Splits a target after `count` non-empty path segments.
-  private static func split(_ target: String, afterParts count: Int) -> (String, String) {
+  private static func splitTarget(_ target: String, afterParts count: Int) -> (String, String) {
     let slash = UInt8(ascii: "/")
     var rest = target.utf8[...]
     for _ in 0..<count {
@@ -66,21 +66,21 @@ public struct ProxyRequest: Equatable, Sendable {
   }
 
   /// Returns the client's headers as a proxy forwards them.
-  static func fields(of request: APIRequest) -> HeaderFields {
+  static func forwardedHeaders(of request: APIRequest) -> HeaderFields {
     let given = request.fields
     var fields = HeaderFields(
       given.endToEnd.filter {
         !droppedFields.contains($0.name) && !$0.name.hasPrefix("impersonate-")
       })
     // HTTP/2 may split this header, but HTTP/1.1 may not (RFC 9113 §8.2.3).
-    let cookies = DashboardCookie.others(in: given)
+    let cookies = DashboardCookie.otherCookies(in: given)
     if !cookies.isEmpty { fields.append("cookie", Bytes(cookies.joined(separator: "; "))) }
-    let clients = given.list("x-forwarded-for") + [request.address]
+    let clients = given.listElements("x-forwarded-for") + [request.address]
     fields.append("x-forwarded-for", Bytes(clients.joined(separator: ", ")))
     fields.append("x-forwarded-uri", Bytes(String(request.target.prefix { $0 != "?" })))
     if !given.upgrades.isEmpty {
       fields.append("connection", "Upgrade")
-      fields.append("upgrade", Bytes(given.list("upgrade").joined(separator: ", ")))
+      fields.append("upgrade", Bytes(given.listElements("upgrade").joined(separator: ", ")))
     }
     return fields
   }
@@ -94,7 +94,7 @@ extension HeaderFields {
 
   /// The fields that a proxy passes on (RFC 9110 §7.6.1). Each connection frames the body itself.
   var endToEnd: [HeaderField] {
-    let named = Set(list("connection").map { Bytes($0.lowercased()) })
+    let named = Set(listElements("connection").map { Bytes($0.lowercased()) })
     return filter { !Self.hopByHop.contains($0.name) && !named.contains($0.name) }
   }
 }

@@ -48,7 +48,7 @@ struct AcceptClause: Equatable, Sendable {
 
   subscript(name: String) -> String? { parameters.first { $0.name == name }?.value }
 
-  func includes(_ subtype: String) -> Bool {
+  func acceptsSubtype(_ subtype: String) -> Bool {
     (type == "*" || type == "application") && (self.subtype == "*" || self.subtype == subtype)
   }
 
@@ -74,7 +74,7 @@ struct AcceptClause: Equatable, Sendable {
       guard sides.count == 2 else { continue }
       let name = sides[0].lowercased()
       if name == "q" {
-        quality = Self.quality(sides[1])
+        quality = Self.parseQuality(sides[1])
       } else {
         parameters.append(Parameter(name: name, value: Self.unquoted(sides[1])))
       }
@@ -96,7 +96,7 @@ struct AcceptClause: Equatable, Sendable {
   }
 
   /// Parses a weight such as `0.75` as 750. An invalid weight counts as 0.
-  private static func quality(_ text: Substring) -> Int {
+  private static func parseQuality(_ text: Substring) -> Int {
     let sides = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let integerPart = Int(sides[0]), integerPart == 0 || integerPart == 1 else { return 0 }
     guard integerPart == 0, sides.count > 1 else { return integerPart * 1000 }

@@ -18,14 +18,14 @@ enum ComponentStatuses {
     let failure: String?
   }
 
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     guard let requested = exchange.info.resource, let kind = requested.resource?.kind,
       requested.namespace.isEmpty, requested.subresource.isEmpty
     else { throw .noSuchPath }
     let isList = exchange.info.verb == .list
-    let representation = try Representation(exchange, of: isList ? .list : .object)
+    let representation = try ResponseFormat(exchange, of: isList ? .list : .object)
     let options = try ListOptions(exchange.info.target, of: kind, isWatch: false)
     let components: [Component]
     switch exchange.lastResult {
@@ -33,7 +33,7 @@ enum ComponentStatuses {
     case .storeFailed(let reason): components = self.components(storeError: reason)
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
-      var request = RangeRequest(prefix: Collection.candidates.prefix)
+      var request = RangeRequest(prefix: KeyCollection.candidates.prefix)
       request.keysOnly = true
       return .read(request)
     }
@@ -65,13 +65,13 @@ enum ComponentStatuses {
     for kv in response.kvs {
       if case .candidate(let election, _)? = StoreKey(kv.key) { elections.insert(election) }
     }
-    func failure(_ isRunning: Bool) -> String? {
+    func failureMessage(_ isRunning: Bool) -> String? {
       isRunning ? nil : "no instance has joined leader election"
     }
     return [
-      Component(name: "scheduler", failure: failure(elections.contains("scheduler"))),
+      Component(name: "scheduler", failure: failureMessage(elections.contains("scheduler"))),
       Component(
-        name: "controller-manager", failure: failure(elections.contains { $0 != "scheduler" })),
+        name: "controller-manager", failure: failureMessage(elections.contains { $0 != "scheduler" })),
       Component(name: "etcd-0", failure: nil),
     ]
   }

@@ -19,7 +19,7 @@ struct ContinueToken: Equatable, Sendable {
   }
 
   init?(_ text: String) {
-    guard let bytes = Self.decoded(text) else { return nil }
+    guard let bytes = Self.decodeBase64URL(text) else { return nil }
     guard
       let json = try? JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
     else { return nil }
@@ -34,11 +34,11 @@ struct ContinueToken: Equatable, Sendable {
   /// Returns Go's error message for Base64 text that does not contain JSON, or nil for any other
   /// text.
   static func syntaxError(in text: String) -> String? {
-    decoded(text).flatMap(GoSyntaxError.text)
+    decodeBase64URL(text).flatMap(GoJSONSyntaxChecker.errorMessage)
   }
 
-  private static func decoded(_ text: String) -> Bytes? {
-    text.utf8.count <= bytesMax ? Base64.decode(padded(text)) : nil
+  private static func decodeBase64URL(_ text: String) -> Bytes? {
+    text.utf8.count <= bytesMax ? Base64.decode(paddedBase64(text)) : nil
   }
 
   /// Whether the text is one or two name segments that cannot escape the list's prefix.
@@ -64,7 +64,7 @@ struct ContinueToken: Equatable, Sendable {
     return String(decoding: encoded, as: UTF8.self)
   }
 
-  private static func padded(_ text: String) -> String {
+  private static func paddedBase64(_ text: String) -> String {
     var bytes = text.utf8.map { byte in
       switch byte {
       case UInt8(ascii: "-"): UInt8(ascii: "+")

@@ -35,7 +35,7 @@ struct FieldSelector: Equatable, Sendable {
   init(parsing text: String, of kind: Kind) throws(APIStatus) {
     let selectable = SelectableFields[kind]
     var terms: [Term] = []
-    for part in Self.parts(of: text) where !part.isEmpty {
+    for part in Self.splitIntoTerms(of: text) where !part.isEmpty {
       guard let (label, isEqual, value) = Self.splitTerm(of: part) else {
         throw .badRequest("invalid selector: '\(text)'; can't understand '\(part)'")
       }
@@ -43,7 +43,7 @@ struct FieldSelector: Equatable, Sendable {
       if isCustom { version = kind }
       terms.append(
         Term(
-          field: isCustom ? .custom(MemberPath(label)) : try Self.field(label, selectable),
+          field: isCustom ? .custom(MemberPath(label)) : try Self.parseField(label, selectable),
           isEqual: isEqual,
           value: try Self.unescaped(value)))
     }
@@ -52,15 +52,15 @@ struct FieldSelector: Equatable, Sendable {
 
   var isEverything: Bool { terms.isEmpty }
 
-  var name: String? { required(.name) }
-  var namespace: String? { required(.namespace) }
+  var name: String? { requiredValue(.name) }
+  var namespace: String? { requiredValue(.namespace) }
 
-  func required(_ label: String, of kind: Kind) -> String? {
-    SelectableFields[kind].index(of: label).flatMap { required(.selectable($0)) }
+  func requiredValue(_ label: String, of kind: Kind) -> String? {
+    SelectableFields[kind].index(of: label).flatMap { requiredValue(.selectable($0)) }
   }
 
   /// Returns the selector restricted to the name in a watch path (apiserver ListResource).
-  func restricted(_ name: String) throws(APIStatus) -> FieldSelector {
+  func restrictedToName(_ name: String) throws(APIStatus) -> FieldSelector {
     if isEverything {
       return FieldSelector(terms: [Term(field: .name, isEqual: true, value: name)])
     }
@@ -70,19 +70,19 @@ struct FieldSelector: Equatable, Sendable {
     return self
   }
 
-  private func required(_ field: Field) -> String? {
+  private func requiredValue(_ field: Field) -> String? {
     terms.first { $0.field == field && $0.isEqual }?.value
   }
 
   /// Whether the terms on custom fields match. A state that still needs webhook conversion counts
   /// as matching, and is checked again afterwards.
-  func matchesCustom(_ state: ObjectState) -> Bool {
+  func matchesCustomFields(_ state: ObjectState) -> Bool {
     guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
     let json = state.json(as: custom)
     return terms.allSatisfy { term in
       guard case .custom(let path) = term.field else { return true }
       let actual = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
-      return actual.hasBytes(of: term.value) == term.isEqual
+      return actual.hasSameBytes(of: term.value) == term.isEqual
     }
   }
 
@@ -98,13 +98,13 @@ struct FieldSelector: Equatable, Sendable {
       case .selectable(let position): actual = value(position)
       case .custom: return true
       }
-      return actual.hasBytes(of: term.value) == term.isEqual
+      return actual.hasSameBytes(of: term.value) == term.isEqual
     }
   }
 
   // MARK: - Parsing
 
-  private static func field(
+  private static func parseField(
     _ label: String, _ selectable: SelectableFields
   ) throws(APIStatus) -> Field {
     switch label {
@@ -119,7 +119,7 @@ struct FieldSelector: Equatable, Sendable {
   }
 
   /// Splits the text at unescaped commas.
-  private static func parts(of text: String) -> [String] {
+  private static func splitIntoTerms(of text: String) -> [String] {
     var parts: [[UInt8]] = [[]]
     var isEscaped = false
     for byte in text.utf8 {
@@ -198,7 +198,7 @@ struct ObjectSelector: Equatable, Sendable {
     guard let key = object.objectKey else { return false }
     if !labels.isEverything, !labels.matches(object.meta.labels) { return false }
     if fields.isEverything { return true }
-    if fields.hasCustomFields, ObjectState(object).map(fields.matchesCustom) != true {
+    if fields.hasCustomFields, ObjectState(object).map(fields.matchesCustomFields) != true {
       return false
     }
     let selectable = SelectableFields[key.kind]

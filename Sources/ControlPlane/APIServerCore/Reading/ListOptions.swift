@@ -8,25 +8,25 @@ struct ListOptions: Equatable, Sendable {
   var limit: Int64 = 0
   var continueText = ""
   var revision = RequestedRevision.latest
-  var match: Match?
+  var match: ResourceVersionMatch?
   var sendsInitialEvents: Bool?
   var allowsBookmarks = false
   var timeoutSeconds: Int64?
 
-  enum Match: String, Sendable {
+  enum ResourceVersionMatch: String, Sendable {
     case exact = "Exact"
     case notOlderThan = "NotOlderThan"
   }
 
   /// Throws 400 or 422 for invalid options, as kube-apiserver does.
   init(_ target: APIRequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
-    limit = try Self.number(target["limit"]) ?? 0
-    timeoutSeconds = try Self.number(target["timeoutSeconds"])
-    sendsInitialEvents = target.flag("sendInitialEvents")
-    allowsBookmarks = target.flag("allowWatchBookmarks") ?? false
+    limit = try Self.parseInteger(target["limit"]) ?? 0
+    timeoutSeconds = try Self.parseInteger(target["timeoutSeconds"])
+    sendsInitialEvents = target.booleanParameter("sendInitialEvents")
+    allowsBookmarks = target.booleanParameter("allowWatchBookmarks") ?? false
     continueText = target["continue"] ?? ""
-    try Self.check(target, isWatch: isWatch)
-    match = target["resourceVersionMatch"].flatMap(Match.init(rawValue:))
+    try Self.validateQuery(target, isWatch: isWatch)
+    match = target["resourceVersionMatch"].flatMap(ResourceVersionMatch.init(rawValue:))
     do throws(LabelSelectorError) {
       selector.labels = try LabelSelector(parsing: target["labelSelector"] ?? "")
     } catch {
@@ -37,7 +37,7 @@ struct ListOptions: Equatable, Sendable {
     revision = try RequestedRevision(target["resourceVersion"] ?? "", isWatch: isWatch)
   }
 
-  private static func number(_ text: String?) throws(APIStatus) -> Int64? {
+  private static func parseInteger(_ text: String?) throws(APIStatus) -> Int64? {
     guard let text, !text.isEmpty else { return nil }
     guard let number = Int64(text) else {
       throw .badRequest(
@@ -52,13 +52,13 @@ struct ListOptions: Equatable, Sendable {
   }
 
   /// meta/internalversion/validation, ValidateListOptions.
-  private static func check(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
+  private static func validateQuery(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
     let match = target["resourceVersionMatch"] ?? ""
     var errors: [FieldError] = []
-    func forbid(_ path: String, _ detail: String) {
+    func addForbiddenError(_ path: String, _ detail: String) {
       errors.append(FieldError(path: path, type: .forbidden, detail: detail))
     }
-    func unsupported(_ values: String) {
+    func addUnsupportedError(_ values: String) {
       errors.append(
         FieldError(
           path: "resourceVersionMatch", type: .unsupported,
@@ -67,38 +67,38 @@ struct ListOptions: Equatable, Sendable {
     let sendsInitialEvents = target["sendInitialEvents"] != nil
     let isContinued = target["continue"]?.isEmpty == false
     if isWatch {
-      if sendsInitialEvents, match != Match.notOlderThan.rawValue {
-        forbid(
+      if sendsInitialEvents, match != ResourceVersionMatch.notOlderThan.rawValue {
+        addForbiddenError(
           "resourceVersionMatch",
           "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
       }
       if !match.isEmpty {
         if !sendsInitialEvents {
-          forbid(
+          addForbiddenError(
             "resourceVersionMatch",
             "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")
         }
-        if match != Match.notOlderThan.rawValue { unsupported("\"NotOlderThan\"") }
-        if isContinued { forbid("resourceVersionMatch", continued) }
+        if match != ResourceVersionMatch.notOlderThan.rawValue { addUnsupportedError("\"NotOlderThan\"") }
+        if isContinued { addForbiddenError("resourceVersionMatch", continued) }
       }
     } else {
       if !match.isEmpty {
         let revision = target["resourceVersion"] ?? ""
         if revision.isEmpty {
-          forbid(
+          addForbiddenError(
             "resourceVersionMatch",
             "resourceVersionMatch is forbidden unless resourceVersion is provided")
         }
-        if isContinued { forbid("resourceVersionMatch", continued) }
-        if Match(rawValue: match) == nil { unsupported("\"\", \"Exact\", \"NotOlderThan\"") }
-        if match == Match.exact.rawValue, revision == "0" {
-          forbid(
+        if isContinued { addForbiddenError("resourceVersionMatch", continued) }
+        if ResourceVersionMatch(rawValue: match) == nil { addUnsupportedError("\"\", \"Exact\", \"NotOlderThan\"") }
+        if match == ResourceVersionMatch.exact.rawValue, revision == "0" {
+          addForbiddenError(
             "resourceVersionMatch",
             "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"")
         }
       }
       if sendsInitialEvents {
-        forbid("sendInitialEvents", "sendInitialEvents is forbidden for list")
+        addForbiddenError("sendInitialEvents", "sendInitialEvents is forbidden for list")
       }
     }
     if !errors.isEmpty { throw .invalidOptions("ListOptions", errors) }

@@ -41,7 +41,7 @@ public struct ListStream: Sendable {
   /// Also limits the item count, because table rows are expensive for their size.
   static let sliceItemsMax = 128
 
-  private var representation: Representation
+  private var representation: ResponseFormat
   let kind: Kind
   private let metadata: ListMetadata
   private let table: TableDocument?
@@ -95,7 +95,7 @@ public struct ListStream: Sendable {
 
   /// Returns the next chunk, and whether it is the last. The first non-empty chunk fixes the
   /// content type.
-  mutating func next() -> (bytes: Bytes, isLast: Bool) {
+  mutating func nextChunk() -> (bytes: Bytes, isLast: Bool) {
     if representation.encoding == .protobuf {
       if let next = nextProtobufChunk() { return next }
       // An object has no protobuf form, so fall back to JSON, which clients also accept.
@@ -105,17 +105,17 @@ public struct ListStream: Sendable {
     var buffer = ByteBuffer()
     if !hasStarted {
       hasStarted = true
-      begin(&buffer)
+      writeListStart(&buffer)
     }
     var items = 0
     while items < Self.sliceItemsMax, buffer.count < Self.sliceBytesMax {
       guard let state = rest.popFirst() else { break }
-      write(state, &buffer)
+      writeItem(state, &buffer)
       writtenCount += 1
       items += 1
     }
     let isLast = rest.count == 0
-    if isLast { end(&buffer) }
+    if isLast { writeListEnd(&buffer) }
     return (buffer.take(), isLast)
   }
 
@@ -126,27 +126,27 @@ public struct ListStream: Sendable {
     let list = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
     if !hasStarted {
       hasStarted = true
-      guard let head = Self.content(list.bytes) else { return nil }
+      guard let head = Self.protobufPayload(list.bytes) else { return nil }
       message.write(head)
     }
     var items = 0
     while items < Self.sliceItemsMax, let state = rest.popFirst() {
       var buffer = ByteBuffer()
       representation.write(state, as: kind, .standalone, into: &buffer)
-      guard let item = Self.content(buffer.take()) else { return nil }
+      guard let item = Self.protobufPayload(buffer.take()) else { return nil }
       message.write(bytes: item, field: 2)
       items += 1
     }
     guard rest.count == 0 else { return (Bytes(), false) }
-    let bytes = ProtobufObject.enveloped(
+    let bytes = ProtobufObject.wrapInEnvelope(
       message.take(), apiVersion: list["apiVersion"]?.string ?? "",
       kind: list["kind"]?.string ?? "")
     return (bytes, true)
   }
 
   /// An object's message without its envelope (runtime.Unknown, field 2).
-  private static func content(_ json: Bytes) -> Bytes? {
-    guard let enveloped = Representation.protobuf(json) else { return nil }
+  private static func protobufPayload(_ json: Bytes) -> Bytes? {
+    guard let enveloped = ResponseFormat.encodeProtobuf(json) else { return nil }
     do throws(ProtobufError) {
       var reader = ProtobufReader(enveloped.dropFirst(ProtobufObject.magic.count))
       while let field = try reader.nextField() {
@@ -201,7 +201,7 @@ public struct ListStream: Sendable {
 
   private var itemsName: String { table == nil ? "items" : "rows" }
 
-  private func begin(_ buffer: inout ByteBuffer) {
+  private func writeListStart(_ buffer: inout ByteBuffer) {
     let object = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
     switch layout {
     case .compact where isSorted:
@@ -220,7 +220,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func end(_ buffer: inout ByteBuffer) {
+  private func writeListEnd(_ buffer: inout ByteBuffer) {
     switch layout {
     case .compact where isSorted:
       let rest: JSONValue = ["kind": .string(kind.listName), "metadata": listMetadata.sorted]
@@ -231,16 +231,16 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func write(_ state: ObjectState, _ buffer: inout ByteBuffer) {
+  private func writeItem(_ state: ObjectState, _ buffer: inout ByteBuffer) {
     switch layout {
     case .compact:
       if writtenCount > 0 { buffer.write(UInt8(ascii: ",")) }
       writeCompact(state, &buffer)
     case .indented:
       buffer.write(writtenCount > 0 ? ",\n    " : "\n    ")
-      buffer.write(Self.indented(tree(state).text(.indented), by: "    "))
+      buffer.write(Self.indented(itemJSON(state).text(.indented), by: "    "))
     case .yaml:
-      let text = tree(state).yaml
+      let text = itemJSON(state).yaml
       buffer.write("- " + Self.indented(String(text.dropLast()), by: "  ") + "\n")
     }
   }
@@ -253,7 +253,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func tree(_ state: ObjectState) -> JSONValue {
+  private func itemJSON(_ state: ObjectState) -> JSONValue {
     var buffer = ByteBuffer()
     writeCompact(state, &buffer)
     return JSONValue(written: buffer.take())

@@ -17,7 +17,7 @@ struct ListStreams: Sendable {
 
   private struct Entry: Sendable {
     var stream: ListStream
-    let claim: TimeSharing.Claim
+    let claim: FairWorkScheduler.ChargeTarget
     var isFirstSlice = true
     var isCongested = false
     /// Whether the list was skipped because its client was slow, and must queue for a time slice
@@ -47,7 +47,7 @@ struct ListStreams: Sendable {
   func kind(of id: RequestID) -> Kind? { entries[id]?.stream.kind }
   func contains(_ id: RequestID) -> Bool { entries.keys.contains(id) }
 
-  mutating func open(_ id: RequestID, _ stream: ListStream, _ claim: TimeSharing.Claim) {
+  mutating func open(_ id: RequestID, _ stream: ListStream, _ claim: FairWorkScheduler.ChargeTarget) {
     entries[id] = Entry(stream: stream, claim: claim)
   }
 
@@ -56,10 +56,10 @@ struct ListStreams: Sendable {
     endBuffering(id, in: entry.claim.level)
   }
 
-  mutating func congested(_ id: RequestID) { entries[id]?.isCongested = true }
+  mutating func markCongested(_ id: RequestID) { entries[id]?.isCongested = true }
 
   /// Marks the client as writable. Returns true if the list must queue for a time slice again.
-  mutating func resume(_ id: RequestID) -> Bool {
+  mutating func markWritable(_ id: RequestID) -> Bool {
     entries[id]?.isCongested = false
     defer { entries[id]?.wasSkipped = false }
     return entries[id]?.wasSkipped == true
@@ -67,13 +67,13 @@ struct ListStreams: Sendable {
 
   /// Encodes the list's next slice, unless its client has disconnected or is slow. A small list is
   /// sent as one response.
-  mutating func slice(_ id: RequestID) -> Slice? {
+  mutating func encodeNextSlice(_ id: RequestID) -> Slice? {
     guard entries[id]?.isCongested == false, var entry = entries.removeValue(forKey: id) else {
       entries[id]?.wasSkipped = true
       return nil
     }
     let before = entry.stream.remainingCount
-    var (bytes, isLast) = entry.unsent.take().map { ($0, true) } ?? entry.stream.next()
+    var (bytes, isLast) = entry.unsent.take().map { ($0, true) } ?? entry.stream.nextChunk()
     if isLast, !entry.isFirstSlice, bytes.count > 2 * ListStream.sliceBytesMax {
       entry.unsent = bytes.dropFirst(ListStream.sliceBytesMax)
       (bytes, isLast) = (bytes.prefix(ListStream.sliceBytesMax), false)
@@ -99,7 +99,7 @@ struct ListStreams: Sendable {
   }
 
   /// Returns false if the list has to wait.
-  private mutating func startBuffering(_ id: RequestID, _ claim: TimeSharing.Claim) -> Bool {
+  private mutating func startBuffering(_ id: RequestID, _ claim: FairWorkScheduler.ChargeTarget) -> Bool {
     guard bufferingQueues[claim.level]?.active.count == Self.bufferingCountMax else {
       bufferingQueues[claim.level, default: BufferingQueue()].active.append((id, claim.flow))
       return true

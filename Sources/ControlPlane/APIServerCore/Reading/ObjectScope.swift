@@ -44,7 +44,7 @@ struct ObjectScope: Equatable, Sendable {
     }
     var found = view.objects(kind, in: namespace)
     if kind == .pod, namespace == nil,
-      let node = selector.fields.required("spec.nodeName", of: kind)
+      let node = selector.fields.requiredValue("spec.nodeName", of: kind)
     {
       found = view.pods(onNode: node)
     }

@@ -41,12 +41,12 @@ struct ObjectState: Sendable {
   /// Returns the object for a response: with its resourceVersion, in the requested version.
   func json(as kind: Kind) -> JSONObject {
     if let custom = kind.custom { return json(as: custom) }
-    var json = KindVersion.served(object?.json ?? JSONObject(), as: kind)
+    var json = KindVersionConverter.convertForServing(object?.json ?? JSONObject(), as: kind)
     json["kind"] = .string(kind.name)
     json["apiVersion"] = .string(kind.apiVersion)
     // The requested version may always write fields that the stored version omits.
     if kind.apiVersion != key.kind.apiVersion {
-      AlwaysSerializedFields.kubernetes.complete(&json, of: kind)
+      AlwaysSerializedFields.kubernetes.addMissingFields(&json, of: kind)
     }
     json.metadata.resourceVersion = String(revision)
     return json

@@ -7,7 +7,7 @@ import Objects
 ///
 /// The stored value has no resourceVersion, and the requested API version may differ from the
 /// stored one. Everything after the located members is copied unchanged.
-struct ObjectText {
+struct StoredObjectJSON {
   // Created once, because a literal of this size allocates on each use.
   private static let kindStart = Bytes("\"kind\":\"")
   private static let versionStart = Bytes("\",\"apiVersion\":\"")
@@ -25,16 +25,16 @@ struct ObjectText {
 
   /// Fails if the text cannot be copied, because it has no metadata or has its own resourceVersion.
   init?(_ value: Bytes) {
-    var scanner = TextScanner(value.array)
+    var scanner = StoredJSONScanner(value.array)
     guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
     var metadata: Range<Int>?
     var found = 0
     while found < 3, !scanner.isAt(UInt8(ascii: "}")) {
       let start = scanner.offset
-      guard let name = scanner.name() else { return nil }
+      guard let name = scanner.consumeMemberName() else { return nil }
       switch name {
       case .metadata:
-        guard let range = scanner.objectWithoutResourceVersion() else { return nil }
+        guard let range = scanner.consumeObjectWithoutResourceVersion() else { return nil }
         metadata = range
         found += 1
       case .apiVersion, .kind:
@@ -83,7 +83,7 @@ struct ObjectText {
   }
 
   /// Writes the object's metadata as meta/v1 PartialObjectMetadata.
-  func writePartial(into buffer: inout ByteBuffer, apiVersion: String, revision: Int64) {
+  func writePartialMetadata(into buffer: inout ByteBuffer, apiVersion: String, revision: Int64) {
     buffer.write(UInt8(ascii: "{"))
     buffer.write("\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"\(apiVersion)\",")
     writeMetadata(into: &buffer, revision: revision)
@@ -105,8 +105,8 @@ struct ObjectText {
 
 /// Scans JSON that a parser has already accepted. It finds the ends of values and validates nothing
 /// else.
-private struct TextScanner {
-  enum Name {
+private struct StoredJSONScanner {
+  enum MemberName {
     case apiVersion
     case kind
     case metadata
@@ -137,7 +137,7 @@ private struct TextScanner {
   }
 
   /// Consumes a member name and its colon. A name with an escape counts as `other`.
-  mutating func name() -> Name? {
+  mutating func consumeMemberName() -> MemberName? {
     let start = offset + 1
     guard skipString() else { return nil }
     let name = start..<offset - 1
@@ -164,12 +164,12 @@ private struct TextScanner {
   }
 
   /// Consumes an object and returns the range between its braces, without surrounding whitespace.
-  mutating func objectWithoutResourceVersion() -> Range<Int>? {
+  mutating func consumeObjectWithoutResourceVersion() -> Range<Int>? {
     guard consumeByte(UInt8(ascii: "{")) else { return nil }
     let start = offset
     var end = offset
     while !isAt(UInt8(ascii: "}")) {
-      guard let name = name() else { return nil }
+      guard let name = consumeMemberName() else { return nil }
       if case .resourceVersion = name { return nil }
       guard skipValue() else { return nil }
       end = offset

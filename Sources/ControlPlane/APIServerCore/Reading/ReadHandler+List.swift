@@ -13,24 +13,24 @@ struct ListProgress: Sendable {
 
 /// Serves lists from the view, or from the store for an older revision.
 extension ReadHandler {
-  static func list(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+  static func handleList(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let verdict = try find(scope, options, &exchange, serving)
+    let verdict = try listUnconverted(scope, options, &exchange, serving)
     guard let custom = scope.kind.custom, custom.definition.webhook != nil,
       case .list(let stream) = verdict
     else { return verdict }
-    return try converting(stream.states, to: custom, &exchange, serving) { states in
-      .list(stream.replacingItems(states.filter(scope.selector.fields.matchesCustom)))
+    return try respondAfterConversion(stream.states, to: custom, &exchange, serving) { states in
+      .list(stream.replacingItems(states.filter(scope.selector.fields.matchesCustomFields)))
     }
   }
 
-  private static func find(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+  private static func listUnconverted(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let representation = try Representation(exchange, of: .list)
+    let representation = try ResponseFormat(exchange, of: .list)
     let list = ListPlan(scope: scope, representation: representation, limit: max(0, options.limit))
     if let selection = exchange.selection.take() { return list.scanNextSlice(selection, serving) }
     if !options.continueText.isEmpty {
@@ -39,23 +39,23 @@ extension ReadHandler {
     switch options.revision {
     case .latest:
       guard exchange.isFresh else { return .refresh }
-      return list.verdict(serving, after: nil)
+      return list.listFromCache(serving, after: nil)
     case .any:
       guard serving.isReady else { return .refresh }
       // kube-apiserver ignores the limit for resourceVersion 0.
-      return list.unlimited.verdict(serving, after: nil)
+      return list.unlimited.listFromCache(serving, after: nil)
     case .at(let revision):
       if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
       let isExact = options.match == .exact || options.match == nil && options.limit > 0
       guard isExact, revision != serving.revision else {
-        return list.verdict(serving, after: nil)
+        return list.listFromCache(serving, after: nil)
       }
-      return try list.read(revision, after: nil, &exchange, serving)
+      return try list.listFromStore(revision, after: nil, &exchange, serving)
     }
   }
 
   private static func continueList(
-    _ list: ListPlan, _ options: ListOptions, _ exchange: inout Exchange, _ serving: ServerContext
+    _ list: ListPlan, _ options: ListOptions, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     if case .at = options.revision {
       throw .badRequest("specifying resource version is not allowed when using continue")
@@ -66,16 +66,16 @@ extension ReadHandler {
     }
     guard let revision = token.revision else {
       guard exchange.isFresh else { return .refresh }
-      return list.verdict(serving, after: token.last)
+      return list.listFromCache(serving, after: token.last)
     }
-    return try list.read(revision, after: token.last, &exchange, serving)
+    return try list.listFromStore(revision, after: token.last, &exchange, serving)
   }
 }
 
 /// The scope, format and limit of a list request.
 struct ListPlan: Sendable {
   let scope: ObjectScope
-  let representation: Representation
+  let representation: ResponseFormat
   /// 0 means no limit.
   var limit: Int64
 
@@ -88,17 +88,17 @@ struct ListPlan: Sendable {
     return all
   }
 
-  fileprivate func verdict(_ serving: ServerContext, after last: String?) -> HandlerAction {
+  fileprivate func listFromCache(_ serving: ServerContext, after last: String?) -> HandlerAction {
     let candidates = scope.candidates(in: serving.view, serving.labels, after: last)
     var metadata = ListMetadata(revision: serving.revision)
     if scope.selector.isEverything {
       guard limit > 0, candidates.count > limit else {
-        return stream(.objects(candidates), metadata, serving)
+        return streamItems(.objects(candidates), metadata, serving)
       }
       let page = candidates.prefix(Int(limit))
       metadata.remainingItemCount = Int64(candidates.count - page.count)
-      metadata.continueToken = token(serving.revision, last: page.last?.objectKey)
-      return stream(.objects(page), metadata, serving)
+      metadata.continueToken = continueToken(serving.revision, last: page.last?.objectKey)
+      return streamItems(.objects(page), metadata, serving)
     }
     return scanNextSlice(
       ListSelection(scope, among: candidates, at: serving.revision, limit: limit), serving)
@@ -111,17 +111,17 @@ struct ListPlan: Sendable {
     guard selection.isDone else { return .select(selection) }
     var metadata = ListMetadata(revision: selection.revision)
     if selection.hasMore {
-      metadata.continueToken = token(selection.revision, last: selection.found.last?.objectKey)
+      metadata.continueToken = continueToken(selection.revision, last: selection.found.last?.objectKey)
     }
-    return stream(.objects(selection.found[...]), metadata, serving)
+    return streamItems(.objects(selection.found[...]), metadata, serving)
   }
 
   /// Serves the list from the store at a revision, reading as many pages as needed.
-  fileprivate func read(
-    _ revision: Int64, after last: String?, _ exchange: inout Exchange, _ serving: ServerContext
+  fileprivate func listFromStore(
+    _ revision: Int64, after last: String?, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     var progress =
-      exchange.list ?? ListProgress(from: last.map(position(after:)) ?? Bytes(scope.prefix))
+      exchange.list ?? ListProgress(from: last.map(startKey(after:)) ?? Bytes(scope.prefix))
     switch exchange.lastResult {
     case .range(let page):
       exchange.lastResult = nil
@@ -152,28 +152,28 @@ struct ListPlan: Sendable {
     for (offset, value) in page.kvs.enumerated() {
       progress.from = Bytes(value.key.array + [0])
       guard case .object(let key)? = StoreKey(value.key) else { continue }
-      guard let state = try ReadHandler.state(value, key, serving.view) else { continue }
+      guard let state = try ReadHandler.decodeState(value, key, serving.view) else { continue }
       if !scope.selector.isEverything {
         guard let object = state.object, scope.selector.matches(object) else { continue }
       }
       progress.found.append(state)
       let isLast = offset == page.kvs.count - 1 && !page.more
       guard limit > 0, progress.found.count == limit, !isLast else { continue }
-      metadata.continueToken = token(revision, last: key)
+      metadata.continueToken = continueToken(revision, last: key)
       if scope.selector.isEverything {
         metadata.remainingItemCount = page.count - Int64(offset) - 1
       }
-      return stream(.states(progress.found[...]), metadata, serving)
+      return streamItems(.states(progress.found[...]), metadata, serving)
     }
     guard !page.more || page.kvs.isEmpty else { return nil }
-    return stream(.states(progress.found[...]), metadata, serving)
+    return streamItems(.states(progress.found[...]), metadata, serving)
   }
 
-  private func position(after last: String) -> Bytes {
+  private func startKey(after last: String) -> Bytes {
     Bytes((scope.prefix + last).utf8 + [0])
   }
 
-  private func token(_ revision: Int64, last: ObjectKey?) -> String? {
+  private func continueToken(_ revision: Int64, last: ObjectKey?) -> String? {
     guard let last else { return nil }
     let isWithinNamespace = scope.namespace != nil || last.namespace.isEmpty
     return ContinueToken(
@@ -181,7 +181,7 @@ struct ListPlan: Sendable {
     ).text
   }
 
-  private func stream(
+  private func streamItems(
     _ items: ListResponseItems, _ metadata: ListMetadata, _ serving: ServerContext
   ) -> HandlerAction {
     let completed = HeartbeatLease.withRenewTime(

@@ -12,8 +12,8 @@ enum ReadHandler {
   /// How long to wait for a revision that the store does not have yet.
   static let futureRevisionTimeout = Duration.seconds(3)
 
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     guard let requested = exchange.info.resource, let resource = requested.resource,
       let storedKind = resource.storedKind
@@ -24,7 +24,7 @@ enum ReadHandler {
     case .get:
       guard kind.isNamespaced != requested.namespace.isEmpty else { throw .noSuchPath }
       let key = ObjectKey(storedKind, namespace: requested.namespace, name: requested.name)
-      return try get(key, as: kind, &exchange, serving)
+      return try handleGet(key, as: kind, &exchange, serving)
     case .list, .watch:
       let isWatch = exchange.info.verb == .watch
       var options = try ListOptions(exchange.info.target, of: kind, isWatch: isWatch)
@@ -35,14 +35,14 @@ enum ReadHandler {
           else {
             throw .noSuchPath
           }
-          options.selector.fields = try options.selector.fields.restricted(requested.name)
+          options.selector.fields = try options.selector.fields.restrictedToName(requested.name)
         }
       }
       let scope = ObjectScope(
         kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
       return isWatch
-        ? try watch(scope, options, &exchange, serving)
-        : try list(scope, options, &exchange, serving)
+        ? try handleWatch(scope, options, &exchange, serving)
+        : try handleList(scope, options, &exchange, serving)
     case .create, .update, .patch, .delete, .deletecollection, .post, .put, .head, .options:
       throw .noSuchPath
     }
@@ -50,15 +50,15 @@ enum ReadHandler {
 
   // MARK: - One object
 
-  static func get(
-    _ key: ObjectKey, as version: Kind, _ exchange: inout Exchange, _ serving: ServerContext
+  static func handleGet(
+    _ key: ObjectKey, as version: Kind, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let aspect = try aspect(exchange.info)
-    let representation: Representation
+    let representation: ResponseFormat
     if let known = exchange.representation {
       representation = known
     } else {
-      representation = try Representation(exchange, of: .object)
+      representation = try ResponseFormat(exchange, of: .object)
       exchange.representation = representation
     }
     let state: ObjectState?
@@ -66,7 +66,7 @@ enum ReadHandler {
     case .latest:
       if case .range(let response)? = exchange.lastResult {
         state = try response.kvs.first.flatMap { value throws(APIStatus) in
-          try self.state(value, key, serving.view)
+          try self.decodeState(value, key, serving.view)
         }
       } else if serving.isReady, exchange.storeRevision == nil {
         // One store read gives all concurrent requests the revision that the view must reach.
@@ -102,8 +102,8 @@ enum ReadHandler {
     guard aspect == .scale || custom.definition.webhook != nil else {
       return .respond(representation.response(.ok, state, as: version, now: now))
     }
-    return try converting([state], to: custom, &exchange, serving) { states throws(APIStatus) in
-      let state = aspect == .scale ? try Scale.state(of: states[0], custom, version) : states[0]
+    return try respondAfterConversion([state], to: custom, &exchange, serving) { states throws(APIStatus) in
+      let state = aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
       return .respond(
         representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
     }
@@ -128,17 +128,17 @@ enum ReadHandler {
     case .status, .finalize, .ephemeralContainers, .resize, .approval: return state
     case .scale:
       guard let object = state.object else { return state }
-      let scale = Scale.of(object.json, state.key.kind)
+      let scale = Scale.fromObject(object.json, state.key.kind)
       return ObjectState(state.key, scale.bytes, revision: state.revision)
     }
   }
 
   /// Decodes a stored value, unless the view already has it. Throws 500 if it is unreadable.
-  static func state(
+  static func decodeState(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) throws(APIStatus) -> ObjectState? {
     if let known = view[key], known.modRevision == value.modRevision { return ObjectState(known) }
-    do throws(UndecodableObject) {
+    do throws(UndecodableObjectError) {
       return ObjectState(try StoredObject(decoding: value, keepsText: true))
     } catch {
       throw .unreadable([UnreadableKey(value, error)])
@@ -148,7 +148,7 @@ enum ReadHandler {
   /// Returns nil once the view has reached the revision. Waits for a limited time for a revision
   /// that the store does not have.
   static func waitForRevision(
-    _ revision: Int64, _ exchange: Exchange, _ serving: ServerContext
+    _ revision: Int64, _ exchange: RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {
     if serving.isReady, serving.revision >= revision { return nil }
     guard exchange.isFresh else { return .refresh }

@@ -4,9 +4,9 @@ import JSON
 import Objects
 import Schemas
 
-extension Representation {
+extension ResponseFormat {
   /// Where an object appears. A list item omits its kind, which the list specifies.
-  enum Position {
+  enum ObjectPosition {
     case standalone
     case item
   }
@@ -38,7 +38,7 @@ extension Representation {
   /// It is always sent complete.
   func response(_ status: StatusCode, document: JSONObject) -> APIResponse {
     var document = document
-    AlwaysSerializedFields.kubernetes.complete(&document)
+    AlwaysSerializedFields.kubernetes.addMissingFields(&document)
     return response(status, json: document.bytes)
   }
 
@@ -49,7 +49,7 @@ extension Representation {
     let body: Bytes
     switch encoding {
     case .protobuf:
-      if let bytes = Self.protobuf(json) {
+      if let bytes = Self.encodeProtobuf(json) {
         body = bytes
       } else {
         encoding = .json
@@ -70,19 +70,19 @@ extension Representation {
   }
 
   /// An object's protobuf form with its envelope; nil for an object that has none.
-  static func protobuf(_ json: Bytes) -> Bytes? {
+  static func encodeProtobuf(_ json: Bytes) -> Bytes? {
     guard let object = JSONValue(written: json).object else { return nil }
     return try? ProtobufObject.encode(object)
   }
 
   /// Writes the compact JSON of a complete object or its metadata.
   func write(
-    _ state: ObjectState, as kind: Kind, _ position: Position, into buffer: inout ByteBuffer
+    _ state: ObjectState, as kind: Kind, _ position: ObjectPosition, into buffer: inout ByteBuffer
   ) {
     if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
     let isAsStored =
       kind.isIdentical(to: state.key.kind) || kind.apiVersion == state.key.kind.apiVersion
-    let text = isAsStored ? ObjectText(state.value) : nil
+    let text = isAsStored ? StoredObjectJSON(state.value) : nil
     switch form {
     case .full, .table:
       let kindToWrite =
@@ -97,16 +97,16 @@ extension Representation {
       if kindToWrite == nil { json = json.without("kind", "apiVersion") }
       JSONValue.object(json).write(into: &buffer)
     case .partial(let version):
-      writePartial(state, text, "meta.k8s.io/\(version)", into: &buffer)
+      writePartialMetadata(state, text, "meta.k8s.io/\(version)", into: &buffer)
     }
   }
 
-  fileprivate func writePartial(
-    _ state: ObjectState, _ text: ObjectText?, _ apiVersion: String, into buffer: inout ByteBuffer
+  fileprivate func writePartialMetadata(
+    _ state: ObjectState, _ text: StoredObjectJSON?, _ apiVersion: String, into buffer: inout ByteBuffer
   ) {
-    let text = text ?? ObjectText(state.value)
+    let text = text ?? StoredObjectJSON(state.value)
     if let text {
-      return text.writePartial(into: &buffer, apiVersion: apiVersion, revision: state.revision)
+      return text.writePartialMetadata(into: &buffer, apiVersion: apiVersion, revision: state.revision)
     }
     var json = JSONObject()
     json["kind"] = "PartialObjectMetadata"
@@ -152,13 +152,13 @@ struct ListMetadata: Equatable, Sendable {
 
 /// The parts of a meta/v1 Table's compact JSON.
 struct TableDocument: Sendable {
-  private let representation: Representation
+  private let representation: ResponseFormat
   private let version: String
   private let kind: Kind
   private let table: ObjectTable
 
   /// The representation's form must be a table.
-  init(_ representation: Representation, _ kind: Kind) {
+  init(_ representation: ResponseFormat, _ kind: Kind) {
     guard case .table(let version) = representation.form else {
       preconditionFailure("a table was not asked for")
     }
@@ -190,7 +190,7 @@ struct TableDocument: Sendable {
     case .none: break
     case .metadata:
       buffer.write(",\"object\":")
-      representation.writePartial(state, nil, "meta.k8s.io/\(version)", into: &buffer)
+      representation.writePartialMetadata(state, nil, "meta.k8s.io/\(version)", into: &buffer)
     case .full:
       buffer.write(",\"object\":")
       representation.write(state, as: kind, .standalone, into: &buffer)

@@ -5,13 +5,13 @@ import Objects
 import ReconcilerKit
 
 /// The response format that a client requests with its Accept header and query.
-struct Representation: Hashable, Sendable {
+struct ResponseFormat: Hashable, Sendable {
   var encoding = Encoding.json
-  var form = Form.full
+  var form = ObjectForm.full
   /// Whether to indent the output for humans (`?pretty=true`, curl, browsers).
   var isPretty = false
   /// The object data that each table row includes besides its cells.
-  var rowObject = RowObject.metadata
+  var rowObject = IncludeObjectPolicy.metadata
 
   enum Encoding: Hashable, Sendable {
     case json
@@ -19,7 +19,7 @@ struct Representation: Hashable, Sendable {
     case protobuf
   }
 
-  enum Form: Hashable, Sendable {
+  enum ObjectForm: Hashable, Sendable {
     case full
     /// PartialObjectMetadata or a list of them, in the requested version.
     case partial(version: String)
@@ -31,14 +31,14 @@ struct Representation: Hashable, Sendable {
   }
 
   /// meta/v1 TableOptions, includeObject.
-  enum RowObject: String, Sendable {
+  enum IncludeObjectPolicy: String, Sendable {
     case metadata = "Metadata"
     case full = "Object"
     case none = "None"
   }
 
   /// The type of response content. Not every form is available for every subject.
-  enum Subject: Sendable {
+  enum ContentKind: Sendable {
     case object
     case list
     case watch
@@ -47,33 +47,33 @@ struct Representation: Hashable, Sendable {
   }
 
   /// Complete objects as JSON.
-  static let plain = Representation()
+  static let plain = ResponseFormat()
 
   private init() {}
 
   /// Throws 406 if no Accept clause can be satisfied, and 422 for an invalid includeObject.
-  init(_ exchange: Exchange, of subject: Subject) throws(APIStatus) {
+  init(_ exchange: RequestState, of subject: ContentKind) throws(APIStatus) {
     try self.init(
       exchange.request.fields, exchange.info.target, of: subject,
       isCustom: exchange.info.resource?.resource?.kind.isCustom == true)
   }
 
   init(
-    _ fields: HeaderFields, _ target: APIRequestTarget, of subject: Subject, isCustom: Bool = false
+    _ fields: HeaderFields, _ target: APIRequestTarget, of subject: ContentKind, isCustom: Bool = false
   ) throws(APIStatus) {
     let clauses = AcceptClause.clauses(fields)
     var isMediaTypeKnown = false
     for clause in clauses {
-      guard let encoding = Self.encodings(of: subject).first(where: { clause.includes($0.subtype) })
+      guard let encoding = Self.encodings(of: subject).first(where: { clause.acceptsSubtype($0.subtype) })
       else { continue }
       isMediaTypeKnown = true
-      guard let form = Self.form(clause, encoding, subject) else { continue }
+      guard let form = Self.objectForm(clause, encoding, subject) else { continue }
       // A custom object has no protobuf form, although its metadata does.
       if isCustom, encoding == .protobuf, form == .full { continue }
       self.encoding = encoding
       self.form = form
       isPretty = encoding == .json && subject != .watch && Self.wantsPretty(clause, fields, target)
-      try parseRowObject(target)
+      try parseIncludeObject(target)
       return
     }
     throw isMediaTypeKnown ? .notAcceptable : .noSuchMediaType(of: subject)
@@ -81,7 +81,7 @@ struct Representation: Hashable, Sendable {
 
   /// Returns the encodings in order of preference; `*/*` gets the first. Watches exclude YAML,
   /// which has no framing.
-  private static func encodings(of subject: Subject) -> [Encoding] {
+  private static func encodings(of subject: ContentKind) -> [Encoding] {
     switch subject {
     case .object, .list, .document: encodings
     case .watch: framedEncodings
@@ -92,9 +92,9 @@ struct Representation: Hashable, Sendable {
   private static let encodings: [Encoding] = [.json, .yaml, .protobuf]
   private static let framedEncodings: [Encoding] = [.json, .protobuf]
 
-  private static func form(
-    _ clause: AcceptClause, _ encoding: Encoding, _ subject: Subject
-  ) -> Form? {
+  private static func objectForm(
+    _ clause: AcceptClause, _ encoding: Encoding, _ subject: ContentKind
+  ) -> ObjectForm? {
     guard let name = clause["as"] else { return .full }
     guard clause["g"] == "meta.k8s.io", let version = clause["v"],
       version == "v1" || version == "v1beta1"
@@ -125,9 +125,9 @@ struct Representation: Hashable, Sendable {
   private static let userAgent: Bytes = "user-agent"
   private static let interactiveUserAgents: [Bytes] = ["curl", "Wget", "Mozilla/5.0"]
 
-  private mutating func parseRowObject(_ target: APIRequestTarget) throws(APIStatus) {
+  private mutating func parseIncludeObject(_ target: APIRequestTarget) throws(APIStatus) {
     guard case .table = form, let text = target["includeObject"], !text.isEmpty else { return }
-    guard let rowObject = RowObject(rawValue: text) else {
+    guard let rowObject = IncludeObjectPolicy(rawValue: text) else {
       throw .invalidOptions(
         "TableOptions",
         [
@@ -140,7 +140,7 @@ struct Representation: Hashable, Sendable {
   }
 }
 
-extension Representation.Encoding {
+extension ResponseFormat.Encoding {
   fileprivate var subtype: String {
     switch self {
     case .json: "json"
@@ -185,7 +185,7 @@ extension APIStatus {
 
   /// Returns the error for an unsupported media type, which is rejected before the resource's
   /// handler.
-  fileprivate static func noSuchMediaType(of subject: Representation.Subject) -> APIStatus {
+  fileprivate static func noSuchMediaType(of subject: ResponseFormat.ContentKind) -> APIStatus {
     let streams =
       ", application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
     let more =

@@ -57,7 +57,7 @@ public struct APIRequestTarget: Equatable, Sendable {
   /// Returns a Boolean query parameter, or nil if it is absent. Clients write `True` and `1`, so
   /// only `0` and `false` (in any case) are false, and an empty value is true (apimachinery
   /// Convert_Slice_string_To_bool).
-  func flag(_ name: String) -> Bool? {
+  func booleanParameter(_ name: String) -> Bool? {
     self[name].map { $0 != "0" && $0.lowercased() != "false" }
   }
 

@@ -68,10 +68,10 @@ extension APIStatus {
     404, "NotFound", "the server could not find the requested resource", Details())
 
   /// The error for an unknown path outside the API.
-  static let pageNotFound = text(404, "404 page not found")
+  static let pageNotFound = plainText(404, "404 page not found")
 
   /// Returns an error that is sent as one line of plain text (Go's http.Error).
-  static func text(_ code: Int, _ message: String) -> APIStatus {
+  static func plainText(_ code: Int, _ message: String) -> APIStatus {
     var status = APIStatus(code, "", message)
     status.isText = true
     return status

@@ -129,7 +129,7 @@ public final class RequestInfo: Sendable {
     case "DELETE": return resource.name.isEmpty ? .deletecollection : .delete
     case "GET", "HEAD":
       guard resource.name.isEmpty else { return .get }
-      return target.flag("watch") == true ? .watch : .list
+      return target.booleanParameter("watch") == true ? .watch : .list
     case "OPTIONS" where resource.subresource == "proxy": return .options
     default: return nil
     }

@@ -4,7 +4,7 @@ import HTTP
 extension HeaderFields {
   /// Appends one `Warning` header for each text (RFC 7234 §5.5, code 299), which kubectl prints.
   mutating func append(warnings: [String]) {
-    for warning in Self.bounded(warnings) {
+    for warning in Self.limitedWarnings(warnings) {
       append("warning", Bytes("299 - \(Self.quoted(warning))"))
     }
   }
@@ -15,7 +15,7 @@ extension HeaderFields {
   private static let scalarsMax = 4096
   private static let truncatedLength = 256
 
-  private static func bounded(_ warnings: [String]) -> [String] {
+  private static func limitedWarnings(_ warnings: [String]) -> [String] {
     var seen: Set<String> = []
     let distinct = warnings.filter { seen.insert($0).inserted }
     guard distinct.reduce(0, { $0 + $1.unicodeScalars.count }) > scalarsMax else { return distinct }

@@ -30,7 +30,7 @@ struct MetricsItem {
 /// Formats metrics in the representation that the client requested.
 struct MetricsDocument {
   let kind: Kind
-  let representation: Representation
+  let representation: ResponseFormat
 
   private static let columns: [JSONValue] = [
     ("Name", "name", "The name of the node or the pod."),
@@ -44,15 +44,15 @@ struct MetricsDocument {
     ]
   }
 
-  func object(_ item: MetricsItem) -> JSONValue {
+  func objectJSON(_ item: MetricsItem) -> JSONValue {
     switch representation.form {
-    case .full: full(item)
-    case .partial(let version): partial(item, version)
-    case .table(let version): table([item], version)
+    case .full: fullObjectJSON(item)
+    case .partial(let version): partialMetadataJSON(item, version)
+    case .table(let version): tableJSON([item], version)
     }
   }
 
-  func list(_ items: [MetricsItem]) -> JSONValue {
+  func listJSON(_ items: [MetricsItem]) -> JSONValue {
     switch representation.form {
     case .full:
       [
@@ -62,13 +62,13 @@ struct MetricsDocument {
     case .partial(let version):
       [
         "kind": "PartialObjectMetadataList", "apiVersion": .string("meta.k8s.io/\(version)"),
-        "metadata": [:], "items": .array(items.map { partial($0, version) }),
+        "metadata": [:], "items": .array(items.map { partialMetadataJSON($0, version) }),
       ]
-    case .table(let version): table(items, version)
+    case .table(let version): tableJSON(items, version)
     }
   }
 
-  private func full(_ item: MetricsItem) -> JSONValue {
+  private func fullObjectJSON(_ item: MetricsItem) -> JSONValue {
     let type: [JSONObject.Member] = [
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "apiVersion", value: .string(kind.apiVersion)),
@@ -76,20 +76,20 @@ struct MetricsDocument {
     return .object(JSONObject(type + item.json.members))
   }
 
-  private func partial(_ item: MetricsItem, _ version: String) -> JSONValue {
+  private func partialMetadataJSON(_ item: MetricsItem, _ version: String) -> JSONValue {
     [
       "kind": "PartialObjectMetadata", "apiVersion": .string("meta.k8s.io/\(version)"),
       "metadata": item.json.metadata.value,
     ]
   }
 
-  private func table(_ items: [MetricsItem], _ version: String) -> JSONValue {
+  private func tableJSON(_ items: [MetricsItem], _ version: String) -> JSONValue {
     let rows = items.map { item -> JSONValue in
       let cells = JSONValue.array(item.cells.map(JSONValue.string))
       return switch representation.rowObject {
       case .none: ["cells": cells]
-      case .metadata: ["cells": cells, "object": partial(item, version)]
-      case .full: ["cells": cells, "object": full(item)]
+      case .metadata: ["cells": cells, "object": partialMetadataJSON(item, version)]
+      case .full: ["cells": cells, "object": fullObjectJSON(item)]
       }
     }
     return [

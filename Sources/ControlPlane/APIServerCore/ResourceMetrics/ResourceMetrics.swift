@@ -7,8 +7,8 @@ import ReconcilerKit
 /// Serves `metrics.k8s.io`, the resource usage of nodes and pods, for which Kubernetes needs
 /// metrics-server. Nothing is stored: each request queries the relevant node agents.
 enum ResourceMetrics {
-  static func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let resource = ResourceTable.metrics.resource(
       group: requested.group, version: requested.version, plural: requested.plural)
@@ -17,24 +17,24 @@ enum ResourceMetrics {
     else { throw .noSuchPath }
     let isList = exchange.info.verb == .list
     guard isList || exchange.info.verb == .get else { throw .methodNotAllowed }
-    let representation = try Representation(exchange, of: isList ? .list : .object)
+    let representation = try ResponseFormat(exchange, of: isList ? .list : .object)
     guard exchange.isFresh else { return .refresh }
-    let subjects = try subjects(
+    let subjects = try selectedObjects(
       kind.isNamespaced ? .pod : .node, requested, exchange.info.target, in: serving.view)
     guard case .shell(.usage(let usage))? = exchange.lastResult else {
-      return .callShell(.usage(agents(of: subjects, in: serving.view)))
+      return .callShell(.usage(agentRequests(of: subjects, in: serving.view)))
     }
     let items = subjects.compactMap { subject in
       // A node is trusted only for its own pods.
-      usage[node(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
+      usage[nodeName(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
     }
     if !isList, items.isEmpty { throw metricsNotFound(kind, requested) }
     let document = MetricsDocument(kind: kind, representation: representation)
-    let json = isList ? document.list(items) : document.object(items[0])
+    let json = isList ? document.listJSON(items) : document.objectJSON(items[0])
     return .respond(representation.response(.ok, json: Bytes(json.text())))
   }
 
-  private static func subjects(
+  private static func selectedObjects(
     _ kind: Kind, _ requested: RequestInfo.ResourceRequest, _ target: APIRequestTarget,
     in view: ClusterView
   ) throws(APIStatus) -> [StoredObject] {
@@ -50,15 +50,15 @@ enum ResourceMetrics {
       .filter { selector.matches($0) && $0.pod?.isTerminal != true }
   }
 
-  private static func node(of subject: StoredObject) -> String {
+  private static func nodeName(of subject: StoredObject) -> String {
     subject.pod?.node ?? subject.meta.name
   }
 
   /// Leaves out the nodes that are not ready or have no port.
-  private static func agents(of subjects: [StoredObject], in view: ClusterView) -> [AgentRequest] {
-    Set(subjects.map(node)).sorted().compactMap { name in
+  private static func agentRequests(of subjects: [StoredObject], in view: ClusterView) -> [AgentRequest] {
+    Set(subjects.map(nodeName)).sorted().compactMap { name in
       guard let node = view[ObjectKey(.node, name: name)], node.node?.isReady == true,
-        let (address, port) = PodLocation.agent(of: node)
+        let (address, port) = PodLocator.agentAddress(of: node)
       else { return nil }
       return AgentRequest(
         node: name, address: address, port: port, method: "GET", target: "/usage/\(name)")

@@ -33,7 +33,7 @@ public struct UsageCollector: Core, Sendable {
     case timedOut
   }
 
-  private struct Waiter {
+  private struct PendingUsageRequest {
     let id: RequestID
     let arrived: Instant
     /// When one of its agents last responded.
@@ -59,12 +59,12 @@ public struct UsageCollector: Core, Sendable {
   private var pending: Set<String> = []
   /// The start time of each in-flight fetch.
   private var fetches: [String: Instant] = [:]
-  private var waiters: [Waiter] = []
+  private var waiters: [PendingUsageRequest] = []
   private var sweepDue: Instant?
 
   public init() {}
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events {
       switch event {
@@ -77,15 +77,15 @@ public struct UsageCollector: Core, Sendable {
       fetches[agent.node] = now
       effects.append(.fetch(agent))
     }
-    func isDone(_ waiter: Waiter) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
+    func isDone(_ waiter: PendingUsageRequest) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
     effects += waiters.filter(isDone).map { .respond($0.id, $0.usage) }
     waiters.removeAll(where: isDone)
-    sweep(now: now, into: &effects)
+    removeExpired(now: now, into: &effects)
     if let due = waiters.map(\.deadline).min() ?? sweepDue { effects.append(.wake(at: due)) }
   }
 
   private mutating func addWaiter(_ id: RequestID, _ agents: [AgentRequest], now: Instant) {
-    var waiter = Waiter(id: id, arrived: now, lastProgress: now)
+    var waiter = PendingUsageRequest(id: id, arrived: now, lastProgress: now)
     var unresponsive: [(agent: AgentRequest, asked: Instant)] = []
     for agent in agents {
       let known = outcomes[agent.node]
@@ -125,7 +125,7 @@ public struct UsageCollector: Core, Sendable {
     }
   }
 
-  private mutating func sweep(now: Instant, into effects: inout [Effect]) {
+  private mutating func removeExpired(now: Instant, into effects: inout [Effect]) {
     if let sweepDue, now < sweepDue { return }
     for node in outcomes.filter({ now - $0.value.at >= Self.retention }).keys.sorted() {
       outcomes[node] = nil

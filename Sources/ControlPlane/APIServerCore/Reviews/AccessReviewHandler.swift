@@ -9,8 +9,8 @@ enum AccessReviewHandler {
   private typealias Spec = AuthorizationV1.SubjectAccessReviewSpec
 
   /// `user` is the requester for a self review, or nil if the spec names the subject.
-  static func verdict(
-    _ object: JSONObject, _ review: Review, of user: UserInfo?, _ exchange: Exchange,
+  static func handleReview(
+    _ object: JSONObject, _ review: ReviewType, of user: UserInfo?, _ exchange: RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     var document = AuthorizationV1.SubjectAccessReview(object)
@@ -19,21 +19,21 @@ enum AccessReviewHandler {
     if user == nil { errors += subjectErrors(spec) }
     if review == .localAccess {
       try checkNamespace(object, exchange)
-      errors += localErrors(spec, exchange.info.resource?.namespace ?? "")
+      errors += localReviewErrors(spec, exchange.info.resource?.namespace ?? "")
     }
-    guard errors.isEmpty else { throw Reviews.invalid(review, errors) }
+    guard errors.isEmpty else { throw ReviewHandler.invalidReviewError(review, errors) }
     let attributes = attributes(spec)
-    let reason = reason(user ?? subject(spec), may: attributes, serving)
+    let reason = allowReason(user ?? subject(spec), may: attributes, serving)
     guard reason != nil || exchange.isFresh else { return .refresh }
     document.status = .init { ($0.allowed, $0.reason) = (reason != nil, reason ?? "") }
-    return try Reviews.respond(document.json, exchange)
+    return try ReviewHandler.respond(document.json, exchange)
   }
 
   /// Returns why the action is allowed, which may be empty, or nil if it is not allowed.
-  private static func reason(
+  private static func allowReason(
     _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext
   ) -> String? {
-    if let reason = serving.access.reason(user, may: attributes) { return reason }
+    if let reason = serving.access.allowReason(user, may: attributes) { return reason }
     guard let node = user.node else { return nil }
     let authorizer = NodeAuthorizer(node: node, view: serving.view)
     return authorizer.denialReason(of: attributes, selector: nil) == nil ? "" : nil
@@ -44,7 +44,7 @@ enum AccessReviewHandler {
       return AccessAttributes(verb: path.verb, .path(path.path))
     }
     let requested = spec.resourceAttributes ?? .empty
-    let resource = AccessAttributes.Resource(
+    let resource = AccessAttributes.ResourceAttributes(
       group: requested.group, plural: requested.resource, subresource: requested.subresource,
       namespace: requested.namespace, name: requested.name)
     return AccessAttributes(verb: requested.verb, .resource(resource))
@@ -88,7 +88,7 @@ enum AccessReviewHandler {
     ]
   }
 
-  private static func localErrors(_ spec: Spec, _ namespace: String) -> [FieldError] {
+  private static func localReviewErrors(_ spec: Spec, _ namespace: String) -> [FieldError] {
     if let path = spec.nonResourceAttributes {
       return [
         FieldError(
@@ -101,13 +101,13 @@ enum AccessReviewHandler {
     }
     return [
       FieldError(
-        path: "spec.resourceAttributes.namespace", type: .invalid, value: GoText.quoted(specified),
+        path: "spec.resourceAttributes.namespace", type: .invalid, value: GoStringFormatting.quoted(specified),
         detail: "must match metadata.namespace")
     ]
   }
 
   private static func checkNamespace(
-    _ object: JSONObject, _ exchange: Exchange
+    _ object: JSONObject, _ exchange: RequestState
   ) throws(APIStatus) {
     let specified = object.metadata.namespace
     guard !specified.isEmpty, specified != exchange.info.resource?.namespace else { return }
@@ -119,8 +119,8 @@ enum AccessReviewHandler {
 /// Lists the actions that a user may perform in a namespace (authorization/v1
 /// SelfSubjectRulesReview).
 enum RulesReview {
-  static func verdict(
-    _ object: inout JSONObject, of user: UserInfo, _ exchange: Exchange, _ serving: ServerContext
+  static func handleReview(
+    _ object: inout JSONObject, of user: UserInfo, _ exchange: RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let namespace = object["spec"]?["namespace"]?.string ?? ""
     guard !namespace.isEmpty else { throw .badRequest("no namespace on request") }
@@ -147,14 +147,14 @@ enum RulesReview {
       status["evaluationError"] = "node authorizer does not support user rule resolution"
     }
     object["status"] = .object(status)
-    return try Reviews.respond(object, exchange)
+    return try ReviewHandler.respond(object, exchange)
   }
 }
 
 /// Validates a token and returns its user (authentication/v1 TokenReview).
 enum TokenReview {
-  static func verdict(
-    _ object: inout JSONObject, _ exchange: Exchange, _ serving: ServerContext
+  static func handleReview(
+    _ object: inout JSONObject, _ exchange: RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let token = object["spec"]?["token"]?.string ?? ""
     guard !token.isEmpty else {
@@ -162,7 +162,7 @@ enum TokenReview {
     }
     let specified = (object["spec"]?["audiences"]?.array ?? []).compactMap(\.string)
     let audiences = specified.isEmpty ? serving.settings.audiences : specified
-    switch TokenAuthentication.verdict(token, audiences, exchange, serving) {
+    switch TokenAuthentication.authenticate(token, audiences, exchange, serving) {
     case .verdict(let verdict): return verdict
     case .rejected(let reason):
       let error = reason.map { "[invalid bearer token, \($0)]" } ?? "invalid bearer token"
@@ -172,6 +172,6 @@ enum TokenReview {
         "authenticated": true, "user": user.json, "audiences": .strings(audiences),
       ]
     }
-    return try Reviews.respond(object, exchange)
+    return try ReviewHandler.respond(object, exchange)
   }
 }

@@ -9,39 +9,39 @@ import ReconcilerKit
 ///
 /// A POST returns the object with its status. A denial is never based on a view that is older than
 /// the request.
-enum Reviews {
+enum ReviewHandler {
   /// Returns nil for any other path.
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {
-    guard let requested = exchange.info.resource, let review = Review(requested) else { return nil }
+    guard let requested = exchange.info.resource, let review = ReviewType(requested) else { return nil }
     guard exchange.info.verb == .create else { throw .methodNotAllowed }
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     // This comes first, so that no work is done for a response that the client cannot accept.
-    exchange.representation = try Representation(exchange, of: .document)
+    exchange.representation = try ResponseFormat(exchange, of: .document)
     let options = try WriteOptions(exchange)
-    let reader = RequestBody(kind: review.kind, validation: options.fieldValidation)
+    let reader = RequestBodyDecoder(kind: review.kind, validation: options.fieldValidation)
     let decoded = try reader.decode(exchange.request)
     exchange.warnings = decoded.warnings
     var object = decoded.object
     switch review {
     case .selfAccess:
-      return try AccessReviewHandler.verdict(object, review, of: user, exchange, serving)
+      return try AccessReviewHandler.handleReview(object, review, of: user, exchange, serving)
     case .access, .localAccess:
-      return try AccessReviewHandler.verdict(object, review, of: nil, exchange, serving)
-    case .selfRules: return try RulesReview.verdict(&object, of: user, exchange, serving)
+      return try AccessReviewHandler.handleReview(object, review, of: nil, exchange, serving)
+    case .selfRules: return try RulesReview.handleReview(&object, of: user, exchange, serving)
     case .selfUser:
       object["status"] = ["userInfo": user.json]
       return try respond(object, exchange)
-    case .token: return try TokenReview.verdict(&object, exchange, serving)
+    case .token: return try TokenReview.handleReview(&object, exchange, serving)
     case .tokenRequest:
-      return try TokenRequestHandler.verdict(.init(object), exchange, serving, &context)
+      return try TokenRequestHandler.handleRequest(.init(object), exchange, serving, &context)
     }
   }
 
   /// Returns the object with status 201, in the format that the client accepts and without a
   /// resourceVersion.
-  static func respond(_ object: JSONObject, _ exchange: Exchange) throws(APIStatus) -> HandlerAction
+  static func respond(_ object: JSONObject, _ exchange: RequestState) throws(APIStatus) -> HandlerAction
   {
     guard let representation = exchange.representation else {
       preconditionFailure("how it is shown is known before it is looked at")
@@ -58,13 +58,13 @@ enum Reviews {
     return .respond(representation.response(.created, document: object))
   }
 
-  static func invalid(_ review: Review, _ errors: [FieldError], name: String = "") -> APIStatus {
+  static func invalidReviewError(_ review: ReviewType, _ errors: [FieldError], name: String = "") -> APIStatus {
     APIStatus(.invalid(review.kind, name: name, errors))
   }
 }
 
 /// The type of a review request.
-enum Review: Hashable, Sendable {
+enum ReviewType: Hashable, Sendable {
   case access
   case localAccess
   case selfAccess
@@ -99,25 +99,25 @@ enum Review: Hashable, Sendable {
   /// The kind in request bodies.
   var kind: Kind {
     switch self {
-    case .access: Self.authorization("SubjectAccessReview")
-    case .localAccess: Self.authorization("LocalSubjectAccessReview", isNamespaced: true)
-    case .selfAccess: Self.authorization("SelfSubjectAccessReview")
-    case .selfRules: Self.authorization("SelfSubjectRulesReview")
-    case .selfUser: Self.authentication("SelfSubjectReview")
-    case .token: Self.authentication("TokenReview")
-    case .tokenRequest: Self.authentication("TokenRequest", isNamespaced: true)
+    case .access: Self.authorizationKind("SubjectAccessReview")
+    case .localAccess: Self.authorizationKind("LocalSubjectAccessReview", isNamespaced: true)
+    case .selfAccess: Self.authorizationKind("SelfSubjectAccessReview")
+    case .selfRules: Self.authorizationKind("SelfSubjectRulesReview")
+    case .selfUser: Self.authenticationKind("SelfSubjectReview")
+    case .token: Self.authenticationKind("TokenReview")
+    case .tokenRequest: Self.authenticationKind("TokenRequest", isNamespaced: true)
     }
   }
 
-  private static func authorization(_ name: String, isNamespaced: Bool = false) -> Kind {
-    kind("authorization.k8s.io", name, isNamespaced)
+  private static func authorizationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
+    makeKind("authorization.k8s.io", name, isNamespaced)
   }
 
-  private static func authentication(_ name: String, isNamespaced: Bool = false) -> Kind {
-    kind("authentication.k8s.io", name, isNamespaced)
+  private static func authenticationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
+    makeKind("authentication.k8s.io", name, isNamespaced)
   }
 
-  private static func kind(_ group: String, _ name: String, _ isNamespaced: Bool) -> Kind {
+  private static func makeKind(_ group: String, _ name: String, _ isNamespaced: Bool) -> Kind {
     Kind(
       group: group, version: "v1", name: name, plural: name.lowercased() + "s",
       isNamespaced: isNamespaced)

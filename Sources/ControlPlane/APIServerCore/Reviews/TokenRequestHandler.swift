@@ -11,8 +11,8 @@ enum TokenRequestHandler {
   private static let secondsMin: Int64 = 600
   private static let secondsMax: Int64 = 1 << 32
 
-  static func verdict(
-    _ request: AuthenticationV1.TokenRequest, _ exchange: Exchange, _ serving: ServerContext,
+  static func handleRequest(
+    _ request: AuthenticationV1.TokenRequest, _ exchange: RequestState, _ serving: ServerContext,
     _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard let requested = exchange.info.resource else {
@@ -32,25 +32,25 @@ enum TokenRequestHandler {
     try checkIdentity(request.metadata, requested)
     let spec = defaultedSpec(request, serving.settings)
     let seconds = spec.expirationSeconds ?? secondsDefault
-    let errors = errors(seconds)
+    let errors = expirationErrors(seconds)
     guard errors.isEmpty else {
-      throw Reviews.invalid(.tokenRequest, errors, name: requested.name)
+      throw ReviewHandler.invalidReviewError(.tokenRequest, errors, name: requested.name)
     }
     let now = serving.now.milliseconds / 1000
     var claims = ServiceAccountClaims(
       issuer: serving.settings.issuer, audiences: spec.audiences, from: now,
-      until: now + seconds, id: ObjectNames.uid(&context.random), namespace: requested.namespace,
+      until: now + seconds, id: ObjectNames.generateUID(&context.random), namespace: requested.namespace,
       account: .init(account))
     let reference = spec.boundObjectRef
-    if let reference { try bind(&claims, to: reference, serving.view) }
+    if let reference { try bindClaims(&claims, to: reference, serving.view) }
     if let user = exchange.user, let restriction = NodeRestriction(user, serving) {
-      try restriction.check(claims, boundTo: reference?.uid ?? "")
+      try restriction.requireTokenBinding(claims, boundTo: reference?.uid ?? "")
       try restriction.check(audiencesOf: claims, defaults: serving.settings.audiences) { audience in
-        let resource = AccessAttributes.Resource(
+        let resource = AccessAttributes.ResourceAttributes(
           plural: audience, namespace: requested.namespace, name: requested.name)
         let attributes = AccessAttributes(
           verb: "request-serviceaccounts-token-audience", .resource(resource))
-        return serving.access.reason(user, may: attributes) != nil
+        return serving.access.allowReason(user, may: attributes) != nil
       }
     }
     return .callShell(.sign(claims: claims.bytes))
@@ -66,7 +66,7 @@ enum TokenRequestHandler {
     return spec
   }
 
-  private static func errors(_ seconds: Int64) -> [FieldError] {
+  private static func expirationErrors(_ seconds: Int64) -> [FieldError] {
     let detail: String
     if seconds < secondsMin {
       detail = "may not specify a duration less than 10 minutes"
@@ -97,12 +97,12 @@ enum TokenRequestHandler {
 
   // MARK: - The bound object
 
-  private static func bind(
+  private static func bindClaims(
     _ claims: inout ServiceAccountClaims, to reference: AuthenticationV1.BoundObjectReference,
     _ view: ClusterView
   ) throws(APIStatus) {
     let (name, version, kindName) = (reference.name, reference.apiVersion, reference.kind)
-    func find(_ kind: Kind) throws(APIStatus) -> StoredObject {
+    func requireObject(_ kind: Kind) throws(APIStatus) -> StoredObject {
       let namespace = kind.isNamespaced ? claims.namespace : ""
       guard let object = view[ObjectKey(kind, namespace: namespace, name: name)] else {
         throw APIStatus(.notFound(kind, name: name))
@@ -112,19 +112,19 @@ enum TokenRequestHandler {
     let object: StoredObject
     switch (version, kindName) {
     case ("v1", "Pod"):
-      object = try find(.pod)
+      object = try requireObject(.pod)
       guard CoreV1.Pod(object).spec.serviceAccountName == claims.account.name else {
         throw .badRequest(
-          "cannot bind token for serviceaccount \(GoText.quoted(claims.account.name)) to pod "
+          "cannot bind token for serviceaccount \(GoStringFormatting.quoted(claims.account.name)) to pod "
             + "running with different serviceaccount name.")
       }
       claims.bound = .pod(.init(object))
-      claims.node = node(of: object, view)
+      claims.node = nodeReference(of: object, view)
     case ("v1", "Secret"):
-      object = try find(.secret)
+      object = try requireObject(.secret)
       claims.bound = .secret(.init(object))
     case ("v1", "Node"):
-      object = try find(.node)
+      object = try requireObject(.node)
       claims.bound = .node(.init(object))
     default:
       let parts = version.split(byte: "/", omittingEmptySubsequences: false)
@@ -136,28 +136,28 @@ enum TokenRequestHandler {
     guard uid.isEmpty || uid == object.meta.uid else {
       throw APIStatus(
         409, "Conflict",
-        "Operation cannot be fulfilled on \(kindName) \(GoText.quoted(name)): the UID in the bound "
+        "Operation cannot be fulfilled on \(kindName) \(GoStringFormatting.quoted(name)): the UID in the bound "
           + "object reference (\(uid)) does not match the UID in record. The object might have "
           + "been deleted and then recreated",
         APIStatus.Details(name: name, kind: kindName))
     }
   }
 
-  private static func node(
+  private static func nodeReference(
     of pod: StoredObject, _ view: ClusterView
-  ) -> ServiceAccountClaims.Reference? {
+  ) -> ServiceAccountClaims.ObjectReference? {
     guard let name = pod.pod?.node, !name.isEmpty else { return nil }
     guard let node = view[ObjectKey(.node, name: name)] else {
-      return ServiceAccountClaims.Reference(name: name, uid: "")
+      return ServiceAccountClaims.ObjectReference(name: name, uid: "")
     }
-    return ServiceAccountClaims.Reference(node)
+    return ServiceAccountClaims.ObjectReference(node)
   }
 
   // MARK: - Responses
 
   private static func respond(
     to request: AuthenticationV1.TokenRequest, _ claims: Bytes, _ shellResponse: ShellResponse,
-    _ requested: RequestInfo.ResourceRequest, _ exchange: Exchange
+    _ requested: RequestInfo.ResourceRequest, _ exchange: RequestState
   ) throws(APIStatus) -> HandlerAction {
     guard let claims = ServiceAccountClaims(claims) else {
       preconditionFailure("the claims are our own")
@@ -180,6 +180,6 @@ enum TokenRequestHandler {
       $0.token = token
       $0.expirationTimestamp = WallTime(milliseconds: claims.expires * 1000)
     }
-    return try Reviews.respond(response.json, exchange)
+    return try ReviewHandler.respond(response.json, exchange)
   }
 }

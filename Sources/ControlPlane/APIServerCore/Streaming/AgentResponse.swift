@@ -14,7 +14,7 @@ public struct AgentResponse: RelayedResponse {
     self.request = request
   }
 
-  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
+  public mutating func receiveHead(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
     guard (200...206).contains(status.rawValue) else {
       errorStatus = status
       return []
@@ -24,19 +24,19 @@ public struct AgentResponse: RelayedResponse {
     return [.head(status, responseFields)]
   }
 
-  public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
+  public mutating func receiveBody(_ bytes: Bytes) -> [ResponsePart] {
     guard errorStatus != nil else { return [.body(bytes, isLast: false)] }
     errorBody += bytes.prefix(min(Self.errorBodyBytesMax - errorBody.count, bytes.count)).array
     return []
   }
 
-  public func end() -> [ResponsePart] {
+  public func receiveEnd() -> [ResponsePart] {
     guard let errorStatus else { return [.body(Bytes(), isLast: true)] }
     return [.complete(Self.status(errorStatus, Bytes(errorBody).text).response)]
   }
 
   /// Formats the error like kube-apiserver's transport: `Get "https://...": dial tcp ...`.
-  public func failure(_ reason: String) -> APIResponse {
+  public func failureResponse(_ reason: String) -> APIResponse {
     let method = request.method.prefix(1) + request.method.dropFirst().lowercased()
     let host = request.address.contains(":") ? "[\(request.address)]" : request.address
     let url = "https://\(host):\(request.port)\(request.target)"

@@ -6,7 +6,7 @@ import Objects
 ///
 /// A node would return the same message. But it may not know the pod yet or may have rejected it,
 /// and then cannot explain why the container has not started.
-struct MissingLog {
+struct MissingLogExplanation {
   let pod: StoredObject
   let container: String
   /// Whether the log of the previous container instance is requested.
@@ -14,7 +14,7 @@ struct MissingLog {
 
   /// Nil if a log exists, or if only the node can determine that.
   var reason: String? {
-    let subject = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
+    let subject = "container \(GoStringFormatting.quoted(container)) in pod \(GoStringFormatting.quoted(pod.meta.name))"
     let pod = CoreV1.Pod(pod)
     let status = pod.status.allContainerStatuses.first { $0.name == container }
     let (state, last) = (status?.state, status?.lastState.terminated)
@@ -36,10 +36,10 @@ struct MissingLog {
     let defaultReason = pod.spec.initContainers.isEmpty ? "ContainerCreating" : "PodInitializing"
     let reason = state?.waiting?.reason ?? ""
     return
-      "\(subject) is waiting to start: \(Self.text(of: reason.isEmpty ? defaultReason : reason))"
+      "\(subject) is waiting to start: \(Self.waitingMessage(of: reason.isEmpty ? defaultReason : reason))"
   }
 
-  private static func text(of reason: String) -> String {
+  private static func waitingMessage(of reason: String) -> String {
     switch reason {
     case "ErrImagePull": "image can't be pulled"
     case "ImagePullBackOff": "trying and failing to pull image"

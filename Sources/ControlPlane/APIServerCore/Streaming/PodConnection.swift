@@ -5,7 +5,7 @@ import Registry
 
 /// The subresources through which a client connects to a pod. The API server authorizes the request
 /// and finds the node agent, which implements the protocols.
-enum PodConnection: String {
+enum PodConnectSubresource: String {
   case exec, attach, portforward
 
   /// The flags of `exec` and `attach`, as clients and as agents name them.
@@ -23,8 +23,8 @@ enum PodConnection: String {
     }
   }
 
-  func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     guard !requested.namespace.isEmpty, requested.rest.isEmpty, !requested.isWatchPath else {
       throw .noSuchPath
@@ -41,7 +41,7 @@ enum PodConnection: String {
     guard let node = pod.pod?.node, !node.isEmpty else {
       throw .badRequest("pod \(requested.name) does not have a host assigned")
     }
-    let agent = try PodLocation.agent(
+    let agent = try PodLocator.agent(
       of: node, for: "exec, attach or port-forward requests", in: serving.view)
     guard !request.fields.upgrades.isEmpty else { throw .badRequest("Upgrade request required") }
     return .forward(
@@ -53,11 +53,11 @@ enum PodConnection: String {
 
   /// Requires the `create` verb. A WebSocket starts with GET, and read permission must not allow
   /// running commands.
-  private static func authorize(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) {
+  private static func authorize(_ exchange: RequestState, _ serving: ServerContext) throws(APIStatus) {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     guard !user.isMaster else { return }
     let target = Authorization.attributes(of: exchange.info).target
-    try Authorization.check(user, may: AccessAttributes(verb: "create", target), serving)
+    try Authorization.requirePermission(user, may: AccessAttributes(verb: "create", target), serving)
   }
 
   private func agentTarget(
@@ -71,13 +71,13 @@ enum PodConnection: String {
       for ports in requested.values(of: "ports") { query.append("port", ports) }
       return "/portForward/\(name)\(query.encoded)"
     }
-    let container = try PodLocation.container(requested["container"] ?? "", of: pod)
+    let container = try PodLocator.resolveContainer(requested["container"] ?? "", of: pod)
     let command = self == .exec ? requested.values(of: "command") : []
     do {
-      try NamespaceConsent.check(command: command, inContainer: container, of: pod, in: view)
+      try NamespaceOptInAdmission.checkUserOverride(command: command, inContainer: container, of: pod, in: view)
     } catch { throw APIStatus(error) }
     for argument in command { query.append("command", argument) }
-    for flag in Self.streamFlags where requested.flag(flag.client) == true {
+    for flag in Self.streamFlags where requested.booleanParameter(flag.client) == true {
       query.append(flag.agent, "1")
     }
     return "/\(rawValue)/\(name)/\(container)\(query.encoded)"

@@ -2,9 +2,9 @@ import Objects
 import ReconcilerKit
 
 /// Finds the container and the node agent for a log or streaming request.
-enum PodLocation {
+enum PodLocator {
   /// Returns the requested container. The name may be omitted if the pod has only one.
-  static func container(
+  static func resolveContainer(
     _ requested: String, of pod: StoredObject
   ) throws(APIStatus) -> String {
     let name = pod.meta.name
@@ -31,7 +31,7 @@ enum PodLocation {
     guard let object = view[ObjectKey(.node, namespace: "", name: node)] else {
       throw APIStatus(.notFound(.node, name: node))
     }
-    guard let endpoint = agent(of: object) else {
+    guard let endpoint = agentAddress(of: object) else {
       throw APIStatus(
         501, "NotImplemented", "the agent of node \"\(node)\" does not serve \(feature)")
     }
@@ -39,7 +39,7 @@ enum PodLocation {
   }
 
   /// Nil for an agent that has no port.
-  static func agent(of node: StoredObject) -> (address: String, port: Int)? {
+  static func agentAddress(of node: StoredObject) -> (address: String, port: Int)? {
     let status = CoreV1.Node(node).status
     let port = status.daemonEndpoints.kubeletEndpoint.Port
     guard let address = status.addresses.first(where: { $0.type == "InternalIP" })?.address,

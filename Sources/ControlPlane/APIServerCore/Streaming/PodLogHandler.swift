@@ -6,8 +6,8 @@ import ReconcilerKit
 /// Handles `GET .../pods/<pod>/log`: parses the options and forwards the request to the pod's node
 /// (registry/core/pod LogLocation).
 enum PodLogHandler {
-  static func verdict(
-    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  static func handleRequest(
+    _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let key = ObjectKey(.pod, namespace: requested.namespace, name: requested.name)
     guard !requested.namespace.isEmpty, requested.rest.isEmpty else { throw .noSuchPath }
@@ -15,19 +15,19 @@ enum PodLogHandler {
     guard let pod = serving.view[key] else {
       throw APIStatus(.notFound(.pod, name: requested.name))
     }
-    let container = try PodLocation.container(options.container, of: pod)
+    let container = try PodLocator.resolveContainer(options.container, of: pod)
     guard let node = pod.pod?.node, !node.isEmpty else {
       // A pod that is not scheduled has no log yet.
       guard exchange.isFresh else { return .refresh }
       return .respond(APIResponse(.noContent))
     }
-    let missing = MissingLog(pod: pod, container: container, previous: options.isPrevious)
+    let missing = MissingLogExplanation(pod: pod, container: container, previous: options.isPrevious)
     if let reason = missing.reason {
       // A stale view must not report a container as waiting after the client has seen it start.
       guard exchange.isFresh else { return .refresh }
       throw .badRequest(reason)
     }
-    let agent = try PodLocation.agent(of: node, for: "logs", in: serving.view)
+    let agent = try PodLocator.agent(of: node, for: "logs", in: serving.view)
     return .forward(
       AgentRequest(
         node: node, address: agent.address, port: agent.port, method: "GET",
@@ -48,15 +48,15 @@ extension PodLogHandler {
 
     init(_ target: APIRequestTarget, pod: String) throws(APIStatus) {
       container = target["container"] ?? ""
-      let tail = try Self.number("tailLines", target)
-      let limit = try Self.number("limitBytes", target)
-      let seconds = try Self.number("sinceSeconds", target)
-      let time = try Self.time(target)
-      let errors = Self.errors(tail, limit, seconds, hasTime: time != nil)
-      if !errors.isEmpty { throw Self.invalid(errors, pod) }
-      isPrevious = target.flag("previous") == true
+      let tail = try Self.integerParameter("tailLines", target)
+      let limit = try Self.integerParameter("limitBytes", target)
+      let seconds = try Self.integerParameter("sinceSeconds", target)
+      let time = try Self.parseSinceTime(target)
+      let errors = Self.validationErrors(tail, limit, seconds, hasTime: time != nil)
+      if !errors.isEmpty { throw Self.invalidOptionsError(errors, pod) }
+      isPrevious = target.booleanParameter("previous") == true
       var pairs: [String] = []
-      for name in ["follow", "previous", "timestamps"] where target.flag(name) == true {
+      for name in ["follow", "previous", "timestamps"] where target.booleanParameter(name) == true {
         pairs.append("\(name)=true")
       }
       let numbers = [("tailLines", tail), ("limitBytes", limit), ("sinceSeconds", seconds)]
@@ -65,7 +65,7 @@ extension PodLogHandler {
       if !pairs.isEmpty { query = "?" + pairs.joined(separator: "&") }
     }
 
-    private static func number(
+    private static func integerParameter(
       _ name: String, _ target: APIRequestTarget
     ) throws(APIStatus) -> Int64? {
       guard let text = target[name] else { return nil }
@@ -75,7 +75,7 @@ extension PodLogHandler {
       return number
     }
 
-    private static func time(_ target: APIRequestTarget) throws(APIStatus) -> WallTime? {
+    private static func parseSinceTime(_ target: APIRequestTarget) throws(APIStatus) -> WallTime? {
       guard let text = target["sinceTime"], !text.isEmpty else { return nil }
       guard let time = WallTime(rfc3339: text) else {
         throw .badRequest(
@@ -85,30 +85,30 @@ extension PodLogHandler {
     }
 
     /// core validation ValidatePodLogOptions.
-    private static func errors(
+    private static func validationErrors(
       _ tail: Int64?, _ limit: Int64?, _ seconds: Int64?, hasTime: Bool
     ) -> [FieldError] {
       var errors: [FieldError] = []
-      func invalid(_ path: String, _ value: Int64, _ detail: String) {
+      func addInvalidError(_ path: String, _ value: Int64, _ detail: String) {
         errors.append(
           FieldError(path: path, type: .invalid, value: "\(value)", detail: detail))
       }
       if let tail, tail < 0 {
-        invalid("tailLines", tail, "must be greater than or equal to 0")
+        addInvalidError("tailLines", tail, "must be greater than or equal to 0")
       }
-      if let limit, limit < 1 { invalid("limitBytes", limit, "must be greater than 0") }
+      if let limit, limit < 1 { addInvalidError("limitBytes", limit, "must be greater than 0") }
       if seconds != nil && hasTime {
         errors.append(
           FieldError(
             path: "", type: .forbidden,
             detail: "at most one of `sinceTime` or `sinceSeconds` may be specified"))
       } else if let seconds, seconds < 1 {
-        invalid("sinceSeconds", seconds, "must be greater than 0")
+        addInvalidError("sinceSeconds", seconds, "must be greater than 0")
       }
       return errors
     }
 
-    private static func invalid(_ errors: [FieldError], _ pod: String) -> APIStatus {
+    private static func invalidOptionsError(_ errors: [FieldError], _ pod: String) -> APIStatus {
       let texts = errors.map(\.description)
       let text = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
       var details = APIStatus.Details(name: pod, kind: "PodLogOptions")

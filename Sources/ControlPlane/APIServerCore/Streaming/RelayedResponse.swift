@@ -5,13 +5,13 @@ public import HTTP
 ///
 /// It receives one head, any number of body chunks, and the end, in this order.
 public protocol RelayedResponse: Sendable {
-  mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart]
-  mutating func body(_ bytes: Bytes) -> [ResponsePart]
-  mutating func end() -> [ResponsePart]
+  mutating func receiveHead(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart]
+  mutating func receiveBody(_ bytes: Bytes) -> [ResponsePart]
+  mutating func receiveEnd() -> [ResponsePart]
 
   /// Returns the complete response to send if the server fails before anything has been sent to the
   /// client.
-  func failure(_ reason: String) -> APIResponse
+  func failureResponse(_ reason: String) -> APIResponse
 }
 
 /// A complete response, or one part of a streamed response.

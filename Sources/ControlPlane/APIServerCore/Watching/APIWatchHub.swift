@@ -60,7 +60,7 @@ struct APIWatchHub: Sendable {
   private var freeSlots: [Int] = []
   private var slots: [RequestID: Int] = [:]
   private var index = WatcherIndex()
-  private var frames = WatchFrames()
+  private var frames = WatchFrameCache()
   private var timers = Heap<Timer>()
   /// The slots of the watches that are neither live nor congested, oldest first.
   private var pending: [Int] = []
@@ -85,10 +85,10 @@ struct APIWatchHub: Sendable {
     return cache.window.resumePoint(after: revision, of: plan.scope.kind) != nil
   }
 
-  mutating func open(
-    _ id: RequestID, _ plan: WatchPlan, in cache: WatchCache, now: Moment
+  mutating func openWatch(
+    _ id: RequestID, _ plan: WatchPlan, in cache: WatchCache, now: ClockReading
   ) -> [APICore.Effect] {
-    let style = WatchStyle(plan.representation, plan.scope.kind)
+    let style = WatchEncoding(plan.representation, plan.scope.kind)
     var fields = style.headers
     fields.append(warnings: plan.warnings)
     var effects: [APICore.Effect] = [.head(id, .ok, fields)]
@@ -103,8 +103,8 @@ struct APIWatchHub: Sendable {
     case .now: phase = .lagging(cache.window.end)
     case .after(let revision):
       guard let resumed = cache.window.resumePoint(after: revision, of: plan.scope.kind) else {
-        let status = Self.tooOld(revision, cache.window)
-        effects.append(.body(id, style.error(status), isLast: false))
+        let status = Self.tooOldError(revision, cache.window)
+        effects.append(.body(id, style.encodeError(status), isLast: false))
         effects.append(.body(id, Bytes(), isLast: true))
         return effects
       }
@@ -127,41 +127,41 @@ struct APIWatchHub: Sendable {
     return effects
   }
 
-  private static func tooOld(_ revision: Int64, _ window: ChangeWindow) -> APIStatus {
+  private static func tooOldError(_ revision: Int64, _ window: ChangeWindow) -> APIStatus {
     APIStatus(410, "Expired", "too old resource version: \(revision) (\(window.startRevision))")
   }
 
-  mutating func close(_ id: RequestID) {
+  mutating func removeWatch(_ id: RequestID) {
     guard let slot = slots.removeValue(forKey: id), let watcher = watchers[slot] else { return }
     index.remove(id, watcher.plan.scope)
-    frames.release(watcher.style)
+    frames.releaseStyle(watcher.style)
     pending.removeAll { $0 == slot }
     watchers[slot] = nil
     freeSlots.append(slot)
   }
 
-  private mutating func end(_ id: RequestID, _ effects: inout [APICore.Effect]) {
-    close(id)
+  private mutating func endWatch(_ id: RequestID, _ effects: inout [APICore.Effect]) {
+    removeWatch(id)
     effects.append(.body(id, Bytes(), isLast: true))
   }
 
   /// Ends all watches. Clients resume from their last revision, here or on another server.
-  mutating func stop() -> [APICore.Effect] {
+  mutating func endAllWatches() -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
-    for id in slots.keys.sorted() { end(id, &effects) }
+    for id in slots.keys.sorted() { endWatch(id, &effects) }
     return effects
   }
 
   // MARK: - Backpressure
 
-  mutating func congested(_ id: RequestID) {
+  mutating func markCongested(_ id: RequestID) {
     guard let slot = slots[id] else { return }
     watchers[slot]?.isCongested = true
     pending.removeAll { $0 == slot }
     if case .live? = watchers[slot]?.phase { watchers[slot]?.phase = .lagging(nextLiveChange) }
   }
 
-  mutating func writable(_ id: RequestID) {
+  mutating func markWritable(_ id: RequestID) {
     guard let slot = slots[id], watchers[slot]?.isCongested == true else { return }
     watchers[slot]?.isCongested = false
     pending.append(slot)
@@ -170,11 +170,11 @@ struct APIWatchHub: Sendable {
   // MARK: - Changes
 
   mutating func apply(
-    _ update: WatchCache.Update, in cache: WatchCache, now: Moment
+    _ update: WatchCache.Update, in cache: WatchCache, now: ClockReading
   ) -> [APICore.Effect] {
     defer { nextLiveChange = cache.window.end }
     // The intermediate changes are unknown. Clients resume from their last revision and get a 410.
-    if update.isRelist { return stop() }
+    if update.isRelist { return endAllWatches() }
     var effects: [APICore.Effect] = []
     if cache.window.first > nextLiveChange { markAllLagging() }
     for number in max(nextLiveChange, cache.window.first)..<cache.window.end {
@@ -189,13 +189,13 @@ struct APIWatchHub: Sendable {
         }
       }
     }
-    for change in update.changes { endOutdated(by: change, now) }
+    for change in update.changes { endOutdatedWatches(by: change, now) }
     return effects
   }
 
   /// Ends the watches of a custom kind whose CRD has changed or been deleted. Their clients resume
   /// with the new definition.
-  private mutating func endOutdated(by change: ObjectChange, _ now: Moment) {
+  private mutating func endOutdatedWatches(by change: ObjectChange, _ now: ClockReading) {
     guard let old = change.old, let key = old.objectKey, key.kind == .customResourceDefinition,
       old.meta.generation != change.new?.meta.generation, change.new?.meta.isBeingDeleted != true
     else { return }
@@ -223,26 +223,26 @@ struct APIWatchHub: Sendable {
   /// Sends a change to one watch. An object that starts or stops matching the selector is reported
   /// as added or deleted.
   private mutating func sendChange(
-    _ slot: Int, _ number: Int, _ change: PastChange, _ now: Moment,
+    _ slot: Int, _ number: Int, _ change: PastChange, _ now: ClockReading,
     _ effects: inout [APICore.Effect]
   ) {
     guard let watcher = watchers[slot], change.revision > watcher.after else { return }
     let selector = watcher.plan.scope.selector
     let isEverything = selector.isEverything
-    func state(_ version: PastChange.Version) -> ObjectState {
+    func objectState(_ version: PastChange.Version) -> ObjectState {
       let stored = ObjectState(change.key, version.value, revision: change.revision)
       return watcher.conversions?.convertedState(stored) ?? stored
     }
-    func selects(_ version: PastChange.Version?) -> Bool {
+    func matchesSelector(_ version: PastChange.Version?) -> Bool {
       guard let version, !isEverything else { return version != nil }
       return selector.matches(change.key, version.attributes)
-        && (!selector.fields.hasCustomFields || selector.fields.matchesCustom(state(version)))
+        && (!selector.fields.hasCustomFields || selector.fields.matchesCustomFields(objectState(version)))
     }
-    let (was, isNow) = (selects(change.old), selects(change.new))
+    let (was, isNow) = (matchesSelector(change.old), matchesSelector(change.new))
     guard let version = isNow ? change.new : was ? change.old : nil else { return }
     let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
     let frame = frames.frame(
-      type, number, state(version), style: watcher.style, columns: needsColumns(slot), now: now.wall
+      type, number, objectState(version), style: watcher.style, columns: needsColumns(slot), now: now.wall
     )
     effects.append(.body(watcher.id, frame, isLast: false))
   }
@@ -261,7 +261,7 @@ struct APIWatchHub: Sendable {
   // MARK: - Time
 
   /// Sends one slice to each lagging watch, sends bookmarks, and ends expired watches.
-  mutating func tick(_ now: Moment, in cache: WatchCache) -> [APICore.Effect] {
+  mutating func tick(_ now: ClockReading, in cache: WatchCache) -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     let slotsToServe = pending
     pending.removeAll(keepingCapacity: true)
@@ -283,8 +283,8 @@ struct APIWatchHub: Sendable {
 
   /// Sends one slice of initial objects to a watch from `newlyListing`. Returns nil if it is closed
   /// or congested.
-  mutating func slice(
-    of id: RequestID, _ now: Moment, in cache: WatchCache
+  mutating func sendInitialSlice(
+    of id: RequestID, _ now: ClockReading, in cache: WatchCache
   ) -> [APICore.Effect]? {
     guard listing.remove(id) != nil, let slot = slots[id], watchers[slot]?.isCongested == false
     else { return nil }
@@ -295,28 +295,28 @@ struct APIWatchHub: Sendable {
   }
 
   private mutating func handleTimer(
-    _ due: Timer, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+    _ due: Timer, _ cache: WatchCache, _ now: ClockReading, _ effects: inout [APICore.Effect]
   ) {
     guard slots[due.id] == due.slot, let watcher = watchers[due.slot] else { return }
     let isExpired = watcher.deadline <= now.instant
     if let bookmarkDue = watcher.bookmarkDue, isExpired || bookmarkDue <= now.instant {
       if case .live = watcher.phase, cache.revision >= watcher.after {
-        let frame = frames[watcher.style].bookmark(
+        let frame = frames[watcher.style].encodeBookmark(
           at: cache.revision, marksInitialEnd: false, columns: needsColumns(due.slot))
         effects.append(.body(watcher.id, frame, isLast: false))
       }
       watchers[due.slot]?.bookmarkDue = now.instant + Self.bookmarkPeriod
     }
-    if isExpired { return end(watcher.id, &effects) }
+    if isExpired { return endWatch(watcher.id, &effects) }
     let next = watchers[due.slot]?.nextDue ?? watcher.deadline
     timers.insert(Timer(at: next, id: due.id, slot: due.slot))
   }
 
   /// Sends one slice to a watch that is not live.
   private mutating func sendSlice(
-    _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+    _ slot: Int, _ cache: WatchCache, _ now: ClockReading, _ effects: inout [APICore.Effect]
   ) {
-    guard let count = prepare(slot, cache, now, &effects), let watcher = watchers[slot] else {
+    guard let count = prepareNextBatch(slot, cache, now, &effects), let watcher = watchers[slot] else {
       return
     }
     switch watcher.phase {
@@ -330,9 +330,9 @@ struct APIWatchHub: Sendable {
         guard selector.matches(object), var state = ObjectState(object) else { continue }
         if let conversions = watcher.conversions {
           state = conversions.convertedState(state)
-          guard selector.fields.matchesCustom(state) else { continue }
+          guard selector.fields.matchesCustomFields(state) else { continue }
         }
-        let frame = style.frame(.added, state, columns: needsColumns(slot), now: now.wall)
+        let frame = style.encodeEvent(.added, state, columns: needsColumns(slot), now: now.wall)
         effects.append(.body(watcher.id, frame, isLast: false))
         bytes += frame.count
       }
@@ -341,7 +341,7 @@ struct APIWatchHub: Sendable {
         return pending.append(slot)
       }
       if marksEnd {
-        let frame = style.bookmark(
+        let frame = style.encodeBookmark(
           at: watcher.after, marksInitialEnd: true, columns: needsColumns(slot))
         effects.append(.body(watcher.id, frame, isLast: false))
       }
@@ -358,12 +358,12 @@ struct APIWatchHub: Sendable {
 
   /// Returns false while there is more to send.
   private mutating func catchUp(
-    _ slot: Int, _ numbers: Range<Int>, _ cache: WatchCache, _ now: Moment,
+    _ slot: Int, _ numbers: Range<Int>, _ cache: WatchCache, _ now: ClockReading,
     _ effects: inout [APICore.Effect]
   ) -> Bool {
     guard let watcher = watchers[slot] else { return true }
     guard numbers.lowerBound >= cache.window.first else {
-      fail(watcher, Self.tooOld(watcher.after, cache.window), &effects)
+      failWatch(watcher, Self.tooOldError(watcher.after, cache.window), &effects)
       return true
     }
     var next = numbers.lowerBound
@@ -392,8 +392,8 @@ struct APIWatchHub: Sendable {
 
   /// Returns how many of a watch's next objects or changes can be sent now. Returns nil if a
   /// webhook must convert some first; `handleConversionResponse` then resumes the watch.
-  private mutating func prepare(
-    _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+  private mutating func prepareNextBatch(
+    _ slot: Int, _ cache: WatchCache, _ now: ClockReading, _ effects: inout [APICore.Effect]
   ) -> Int? {
     guard let watcher = watchers[slot], var conversions = watcher.conversions else { return .max }
     guard !conversions.isConverting else { return nil }
@@ -408,12 +408,12 @@ struct APIWatchHub: Sendable {
     }
     do throws(APIStatus) {
       let seed = watcher.id.number &+ UInt64(now.instant.nanoseconds)
-      let shellRequest = try conversions.request(for: batch, in: cache.view, seed: seed)
+      let shellRequest = try conversions.conversionRequest(for: batch, in: cache.view, seed: seed)
       watchers[slot]?.conversions = conversions
       guard let shellRequest else { return batch.count }
       effects.append(.callShell(watcher.id, shellRequest))
     } catch {
-      fail(watcher, error, &effects)
+      failWatch(watcher, error, &effects)
     }
     return nil
   }
@@ -428,15 +428,15 @@ struct APIWatchHub: Sendable {
       try watchers[slot]?.conversions?.record(shellResponse)
       if !watcher.isCongested { pending.append(slot) }
     } catch {
-      fail(watcher, error, &effects)
+      failWatch(watcher, error, &effects)
     }
     return effects
   }
 
-  private mutating func fail(
+  private mutating func failWatch(
     _ watcher: Watcher, _ status: APIStatus, _ effects: inout [APICore.Effect]
   ) {
-    effects.append(.body(watcher.id, frames[watcher.style].error(status), isLast: false))
-    end(watcher.id, &effects)
+    effects.append(.body(watcher.id, frames[watcher.style].encodeError(status), isLast: false))
+    endWatch(watcher.id, &effects)
   }
 }

@@ -15,13 +15,13 @@ struct StalledResponses: Sendable {
   var nextDue: Instant? { queue.first?.at }
 
   /// `until` must not be earlier than in any previous call.
-  mutating func begin(_ id: RequestID, until: Instant) {
+  mutating func markStalled(_ id: RequestID, until: Instant) {
     deadlines[id] = until
     queue.append(Deadline(at: until, id: id))
   }
 
   /// Stops tracking a response that has resumed or ended.
-  mutating func end(_ id: RequestID) { deadlines[id] = nil }
+  mutating func stopTracking(_ id: RequestID) { deadlines[id] = nil }
 
   /// Removes and returns the responses that have stalled for too long.
   mutating func removeExpired(_ now: Instant) -> [RequestID] {

@@ -21,15 +21,15 @@ enum WatchEventType: UInt8, Hashable, Sendable {
 }
 
 /// The encoding of a watch's frames. Watches with the same format and kind share a style.
-struct WatchStyle: Hashable, Sendable {
-  let representation: Representation
+struct WatchEncoding: Hashable, Sendable {
+  let representation: ResponseFormat
   let kind: Kind
   /// Kinds of different versions compare equal, so the version is stored separately.
   private let version: String
   /// A custom kind's columns and defaults change with the revision of its definition.
   private let definition: Int64?
 
-  init(_ representation: Representation, _ kind: Kind) {
+  init(_ representation: ResponseFormat, _ kind: Kind) {
     self.representation = representation
     self.kind = kind
     version = kind.apiVersion
@@ -46,11 +46,11 @@ struct WatchStyle: Hashable, Sendable {
   }
 
   /// Encodes an event. `columns` is true for the first frame of a table watch.
-  func frame(
+  func encodeEvent(
     _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
   ) -> Bytes {
     var buffer = ByteBuffer(capacity: state.value.count + 160)
-    if representation.encoding == .json { begin(type.text, &buffer) }
+    if representation.encoding == .json { writeEventStart(type.text, &buffer) }
     switch representation.form {
     case .full, .partial:
       representation.write(state, as: kind, .standalone, into: &buffer)
@@ -66,16 +66,16 @@ struct WatchStyle: Hashable, Sendable {
       buffer.write("}\n")
       return buffer.take()
     case .protobuf:
-      if let object = Representation.protobuf(buffer.take()) {
-        return Self.frame(type.text, object)
+      if let object = ResponseFormat.encodeProtobuf(buffer.take()) {
+        return Self.encodeProtobufFrame(type.text, object)
       }
-      return error(.internalError("\(state.key.kind.plural) \"\(state.key.name)\" is malformed"))
+      return encodeError(.internalError("\(state.key.kind.plural) \"\(state.key.name)\" is malformed"))
     }
   }
 
   /// Encodes a bookmark: all events up to `revision` have been sent. `marksInitialEnd` also marks
   /// the end of the initial events.
-  func bookmark(at revision: Int64, marksInitialEnd: Bool, columns: Bool) -> Bytes {
+  func encodeBookmark(at revision: Int64, marksInitialEnd: Bool, columns: Bool) -> Bytes {
     var metadata = MetaV1.ObjectMeta { $0.resourceVersion = String(revision) }
     if marksInitialEnd { metadata.annotations["k8s.io/initial-events-end"] = "true" }
     var object = AnyKind.Object.empty
@@ -105,34 +105,34 @@ struct WatchStyle: Hashable, Sendable {
       }
       object.json["rows"] = [.object(row)]
     }
-    return frame("BOOKMARK", object.value)
+    return encodeFrame("BOOKMARK", object.value)
   }
 
-  func error(_ status: APIStatus) -> Bytes { frame("ERROR", status.json) }
+  func encodeError(_ status: APIStatus) -> Bytes { encodeFrame("ERROR", status.json) }
 
-  private func frame(_ type: String, _ object: JSONValue) -> Bytes {
+  private func encodeFrame(_ type: String, _ object: JSONValue) -> Bytes {
     var buffer = ByteBuffer()
     switch representation.encoding {
     case .json, .yaml:
-      begin(type, &buffer)
+      writeEventStart(type, &buffer)
       object.write(into: &buffer)
       buffer.write("}\n")
       return buffer.take()
     case .protobuf:
       object.write(into: &buffer)
-      guard let object = Representation.protobuf(buffer.take()) else {
+      guard let object = ResponseFormat.encodeProtobuf(buffer.take()) else {
         preconditionFailure("what is written here has a protobuf form")
       }
-      return Self.frame(type, object)
+      return Self.encodeProtobufFrame(type, object)
     }
   }
 
-  private func begin(_ type: String, _ buffer: inout ByteBuffer) {
+  private func writeEventStart(_ type: String, _ buffer: inout ByteBuffer) {
     buffer.write("{\"type\":\"\(type)\",\"object\":")
   }
 
   /// Encodes a length-prefixed meta/v1 WatchEvent. The object is a RawExtension with an envelope.
-  private static func frame(_ type: String, _ object: Bytes) -> Bytes {
+  private static func encodeProtobufFrame(_ type: String, _ object: Bytes) -> Bytes {
     var raw = ByteBuffer()
     raw.write(bytes: object, field: 1)
     var event = ByteBuffer()
@@ -147,7 +147,7 @@ struct WatchStyle: Hashable, Sendable {
 
 /// Caches the frames of recent changes, so that each is encoded once for all watches with the same
 /// style.
-struct WatchFrames: Sendable {
+struct WatchFrameCache: Sendable {
   private struct Key: Hashable {
     let number: Int
     let style: Int
@@ -159,14 +159,14 @@ struct WatchFrames: Sendable {
   private static let bytesMax = 1 << 20
 
   /// Each style with the number of watches that use it.
-  private var styles: [Int: (style: WatchStyle, users: Int)] = [:]
+  private var styles: [Int: (style: WatchEncoding, users: Int)] = [:]
   private var nextStyleID = 0
-  private var styleIDs: [WatchStyle: Int] = [:]
+  private var styleIDs: [WatchEncoding: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
   /// Returns an ID for the style, which is valid until `release`.
-  mutating func styleID(of style: WatchStyle) -> Int {
+  mutating func styleID(of style: WatchEncoding) -> Int {
     let styleID = styleIDs[style] ?? nextStyleID
     if styleID == nextStyleID { nextStyleID += 1 }
     styleIDs[style] = styleID
@@ -175,14 +175,14 @@ struct WatchFrames: Sendable {
   }
 
   /// Removes a style when its last watch ends, because it retains a custom kind's definition.
-  mutating func release(_ styleID: Int) {
+  mutating func releaseStyle(_ styleID: Int) {
     styles[styleID]?.users -= 1
     guard let (style, users) = styles[styleID], users == 0 else { return }
     styles[styleID] = nil
     styleIDs[style] = nil
   }
 
-  subscript(styleID: Int) -> WatchStyle {
+  subscript(styleID: Int) -> WatchEncoding {
     guard let style = styles[styleID]?.style else { preconditionFailure("a watch holds its style") }
     return style
   }
@@ -195,7 +195,7 @@ struct WatchFrames: Sendable {
   ) -> Bytes {
     let key = Key(number: number, style: style, type: type, columns: columns)
     if let frame = frames[key] { return frame }
-    let frame = self[style].frame(type, state(), columns: columns, now: now)
+    let frame = self[style].encodeEvent(type, state(), columns: columns, now: now)
     if frames.count >= Self.countMax || bytes + frame.count > Self.bytesMax {
       frames.removeAll(keepingCapacity: true)
       bytes = 0

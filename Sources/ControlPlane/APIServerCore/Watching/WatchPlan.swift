@@ -4,7 +4,7 @@ import Objects
 /// The parameters of a watch.
 public struct WatchPlan: Sendable {
   let scope: ObjectScope
-  let representation: Representation
+  let representation: ResponseFormat
   let start: Start
   let allowsBookmarks: Bool
   /// The watch ends after this time, and its client starts a new one.
@@ -28,11 +28,11 @@ extension ReadHandler {
   /// The maximum lifetime: one year.
   private static let lifetimeSecondsMax: Int64 = 31_536_000
 
-  static func watch(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+  static func handleWatch(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let representation = try Representation(exchange, of: .watch)
+    let representation = try ResponseFormat(exchange, of: .watch)
     let start: WatchPlan.Start
     switch (options.sendsInitialEvents, options.revision) {
     case (true, .at(let revision)):

@@ -4,7 +4,7 @@ import Objects
 /// Finds the watches that a change may affect, by kind, namespace and name.
 struct WatcherIndex: Sendable {
   /// Watch slots, sorted by request ID.
-  private struct Slots: Sendable {
+  private struct SlotList: Sendable {
     private(set) var items: [Item] = []
 
     struct Item: Sendable {
@@ -20,20 +20,20 @@ struct WatcherIndex: Sendable {
     mutating func remove(_ id: RequestID) { items.removeAll { $0.id == id } }
   }
 
-  private struct Names: Hashable {
+  private struct NamespaceAndName: Hashable {
     /// An empty string matches all.
     var namespace = ""
     var name = ""
   }
 
-  private var kinds: [Kind: [Names: Slots]] = [:]
+  private var kinds: [Kind: [NamespaceAndName: SlotList]] = [:]
 
   mutating func insert(_ id: RequestID, slot: Int, _ scope: ObjectScope) {
-    kinds[scope.kind, default: [:]][Self.names(scope), default: Slots()].insert(id, slot)
+    kinds[scope.kind, default: [:]][Self.namespaceAndName(scope), default: SlotList()].insert(id, slot)
   }
 
   mutating func remove(_ id: RequestID, _ scope: ObjectScope) {
-    let names = Self.names(scope)
+    let names = Self.namespaceAndName(scope)
     kinds[scope.kind]?[names]?.remove(id)
     if kinds[scope.kind]?[names]?.items.isEmpty == true { kinds[scope.kind]?[names] = nil }
     if kinds[scope.kind]?.isEmpty == true { kinds[scope.kind] = nil }
@@ -43,18 +43,18 @@ struct WatcherIndex: Sendable {
   func slots(of key: ObjectKey) -> [Int] {
     guard let kind = kinds[key.kind] else { return [] }
     var slots: [Int] = []
-    func add(_ names: Names) {
+    func appendSlots(_ names: NamespaceAndName) {
       guard let found = kind[names] else { return }
       slots += found.items.map(\.slot)
     }
-    add(Names())
-    if !key.namespace.isEmpty { add(Names(namespace: key.namespace)) }
-    add(Names(namespace: key.namespace, name: key.name))
+    appendSlots(NamespaceAndName())
+    if !key.namespace.isEmpty { appendSlots(NamespaceAndName(namespace: key.namespace)) }
+    appendSlots(NamespaceAndName(namespace: key.namespace, name: key.name))
     return slots
   }
 
-  private static func names(_ scope: ObjectScope) -> Names {
-    if let only = scope.singleKey { return Names(namespace: only.namespace, name: only.name) }
-    return Names(namespace: scope.namespace ?? "")
+  private static func namespaceAndName(_ scope: ObjectScope) -> NamespaceAndName {
+    if let only = scope.singleKey { return NamespaceAndName(namespace: only.namespace, name: only.name) }
+    return NamespaceAndName(namespace: scope.namespace ?? "")
   }
 }

@@ -12,7 +12,7 @@ public struct WebSocketWatch: Sendable {
   }
 
   /// Appends a part of the body, and returns the events that are now complete.
-  public mutating func messages(_ part: Bytes) -> [WebSocketMessage] {
+  public mutating func appendAndTakeMessages(_ part: Bytes) -> [WebSocketMessage] {
     rest = rest.isEmpty ? part : Bytes(joining: [rest, part])
     var messages: [WebSocketMessage] = []
     while let event = nextEvent {
@@ -58,7 +58,7 @@ extension HeaderFields {
   }
 
   private mutating func removeSubprotocol(prefix: String) -> String? {
-    let offered = list(Self.subprotocols)
+    let offered = listElements(Self.subprotocols)
     guard let value = offered.compactMap({ $0.removingPrefix(prefix) }).first else { return nil }
     self = HeaderFields(filter { $0.name != Self.subprotocols })
     let others = offered.filter { !$0.hasPrefix(bytes: prefix) }

@@ -6,29 +6,29 @@ import Objects
 /// canonical form (api/service/warnings.go, api/pod/warnings.go, api/networkpolicy/warnings.go).
 enum AddressWarnings {
   /// `path` is the field path of the spec in its object.
-  static func pod(_ spec: CoreV1.PodSpec, at path: String) -> [String] {
+  static func podWarnings(_ spec: CoreV1.PodSpec, at path: String) -> [String] {
     addressWarnings(spec.dnsConfig?.nameservers ?? [], at: "\(path).dnsConfig.nameservers")
       + spec.hostAliases.withPaths("\(path).hostAliases").flatMap { alias, path in
         AddressSyntax.warnings(alias.ip, at: "\(path).ip")
       }
   }
 
-  static func service(_ spec: CoreV1.ServiceSpec) -> [String] {
+  static func serviceWarnings(_ spec: CoreV1.ServiceSpec) -> [String] {
     let clusterIPs = spec.json["clusterIPs"] == nil ? [spec.clusterIP] : spec.clusterIPs
-    return addressWarnings(clusterIPs, at: "spec.clusterIPs") + externalAddresses(spec.externalIPs)
+    return addressWarnings(clusterIPs, at: "spec.clusterIPs") + externalIPWarnings(spec.externalIPs)
       + AddressSyntax.warnings(spec.loadBalancerIP, at: "spec.loadBalancerIP")
       + networkWarnings(spec.loadBalancerSourceRanges, at: "spec.loadBalancerSourceRanges")
   }
 
   /// Anyone who can set this field can intercept traffic (CVE-2020-8554), so Kubernetes 1.36 warns
   /// about it.
-  private static func externalAddresses(_ list: [String]) -> [String] {
+  private static func externalIPWarnings(_ list: [String]) -> [String] {
     guard !list.isEmpty else { return [] }
     return addressWarnings(list, at: "spec.externalIPs")
       + ["spec.externalIPs is deprecated and may no longer be implemented in some clusters"]
   }
 
-  static func networkPolicy(_ spec: NetworkingV1.NetworkPolicySpec) -> [String] {
+  static func networkPolicyWarnings(_ spec: NetworkingV1.NetworkPolicySpec) -> [String] {
     spec.ingress.withPaths("spec.ingress").flatMap { peerWarnings($0.from, at: "\($1).from") }
       + spec.egress.withPaths("spec.egress").flatMap { peerWarnings($0.to, at: "\($1).to") }
   }
@@ -38,7 +38,7 @@ enum AddressWarnings {
   {
     peers.withPaths(path).flatMap { peer, path in
       let block = peer.ipBlock ?? .empty
-      return AddressSyntax.networkWarnings(block.cidr, at: "\(path).ipBlock.cidr")
+      return AddressSyntax.cidrWarnings(block.cidr, at: "\(path).ipBlock.cidr")
         + networkWarnings(block.except, at: "\(path).ipBlock.except")
     }
   }
@@ -48,7 +48,7 @@ enum AddressWarnings {
   }
 
   private static func networkWarnings(_ list: [String], at path: String) -> [String] {
-    list.withPaths(path).flatMap { AddressSyntax.networkWarnings($0, at: $1) }
+    list.withPaths(path).flatMap { AddressSyntax.cidrWarnings($0, at: $1) }
   }
 }
 

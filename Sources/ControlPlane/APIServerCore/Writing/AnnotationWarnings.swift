@@ -11,7 +11,7 @@ enum AnnotationWarnings {
     RolloutAnnotation.allCases.map(\.rawValue)
     + [TrafficWeights.annotation, ReplicaOverride.strategyAnnotation]
 
-  static func content(of intent: Intent) -> [String] {
+  static func warnings(of intent: WriteIntent) -> [String] {
     switch intent {
     case .create(let kind, let object): warnings(about: object, of: kind)
     case .update(let old, let new): old.objectKey.map { warnings(about: new, of: $0.kind) } ?? []

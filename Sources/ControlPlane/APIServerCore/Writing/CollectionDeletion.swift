@@ -13,7 +13,7 @@ struct CollectionDeletion: Sendable {
   /// The objects whose custom fields have not yet been matched against the field selector.
   var unfiltered: ArraySlice<StoredObject> = []
   /// The in-flight webhook conversion of the first batch of `unfiltered`.
-  var conversion: Conversion?
+  var conversion: ConversionWebhookCall?
   /// The index of the next object to delete.
   var next = 0
   /// The revision of the view that the objects were read from.
@@ -25,7 +25,7 @@ struct CollectionDeletion: Sendable {
 extension WriteRequest {
   private static let warningsMax = 256
 
-  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
+  mutating func deleteCollection(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
     var deletion: CollectionDeletion
@@ -37,7 +37,7 @@ extension WriteRequest {
       }
     } else {
       guard exchange.isFresh else { return .refresh }
-      deletion = try select(by: exchange.info.target)
+      deletion = try selectObjects(by: exchange.info.target)
     }
     if let verdict = try filterByCustomFields(&deletion, &exchange) {
       exchange.deletion = deletion
@@ -63,10 +63,10 @@ extension WriteRequest {
     let states = deletion.objects.compactMap(ObjectState.init)
     let respond: @Sendable ([ObjectState]) -> HandlerAction = {
       [revision = deletion.revision] states in
-      .respond(representation.response(.ok, document: Self.list(states, kind, at: revision)))
+      .respond(representation.response(.ok, document: Self.listObject(states, kind, at: revision)))
     }
     guard let custom = kind.custom else { return respond(states) }
-    return try ReadHandler.converting(states, to: custom, &exchange, serving, finish: respond)
+    return try ReadHandler.respondAfterConversion(states, to: custom, &exchange, serving, finish: respond)
   }
 
   /// Returns nil for an object that has already been deleted or recreated. Preconditions apply to
@@ -80,12 +80,12 @@ extension WriteRequest {
     // An object that this request has already marked for deletion has a new resourceVersion, so its
     // preconditions are not checked again.
     if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
-      try check(request, current)
+      try checkPreconditions(request, current)
     }
     return try transaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
-  private func select(by target: APIRequestTarget) throws(APIStatus) -> CollectionDeletion {
+  private func selectObjects(by target: APIRequestTarget) throws(APIStatus) -> CollectionDeletion {
     let options = try ListOptions(target, of: self.target.served, isWatch: false)
     let namespace = self.target.namespace
     let scope = ObjectScope(
@@ -102,12 +102,12 @@ extension WriteRequest {
   /// Filters the objects by their custom fields in the requested version. Returns a verdict if that
   /// needs a webhook call or the call has failed.
   private func filterByCustomFields(
-    _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
+    _ deletion: inout CollectionDeletion, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction? {
     guard let custom = target.served.custom, !deletion.unfiltered.isEmpty else { return nil }
     let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
     while !deletion.unfiltered.isEmpty {
-      let batch = deletion.unfiltered.prefix(Conversion.objectsMax)
+      let batch = deletion.unfiltered.prefix(ConversionWebhookCall.objectsMax)
       var states = batch.compactMap(ObjectState.init)
       let indexes = states.indices.filter { states[$0].needsWebhook(for: custom) }
       if !indexes.isEmpty {
@@ -115,14 +115,14 @@ extension WriteRequest {
         let seed = exchange.id.number &+ UInt64(deletion.unfiltered.count)
         let conversion =
           if let known = deletion.conversion.take() { known } else {
-            try Conversion(toConvert, to: custom, in: serving.view, seed: seed)
+            try ConversionWebhookCall(toConvert, to: custom, in: serving.view, seed: seed)
           }
         guard let shellResponse = exchange.shellResponse(to: conversion.shellRequest) else {
           deletion.conversion = conversion
           return .callShell(conversion.shellRequest)
         }
         do throws(APIStatus) {
-          for (position, state) in zip(indexes, try conversion.states(toConvert, in: shellResponse))
+          for (position, state) in zip(indexes, try conversion.convertedStates(toConvert, in: shellResponse))
           {
             states[position] = state
           }
@@ -130,14 +130,14 @@ extension WriteRequest {
           return .respond(error.response)
         }
       }
-      deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustom($1) }
+      deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustomFields($1) }
         .map(\.0)
       deletion.unfiltered = deletion.unfiltered.dropFirst(batch.count)
     }
     return nil
   }
 
-  private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
+  private static func listObject(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
   {
     JSONObject([
       .init(name: "kind", value: .string(kind.listName)),

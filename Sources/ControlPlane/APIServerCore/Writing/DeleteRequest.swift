@@ -12,9 +12,9 @@ struct DeleteRequest: Equatable, Sendable {
   var uid: String?
   var resourceVersion: String?
 
-  init(_ exchange: Exchange) throws(APIStatus) {
+  init(_ exchange: RequestState) throws(APIStatus) {
     let body = exchange.request.body
-    try RequestBody.checkLength(body)
+    try RequestBodyDecoder.checkLength(body)
     if body.isEmpty {
       try self.init(Self.queryOptions(in: exchange.info.target))
     } else {
@@ -48,7 +48,7 @@ struct DeleteRequest: Equatable, Sendable {
     } else if let orphans {
       options.propagation = orphans ? .orphan : .background
     }
-    guard errors.isEmpty else { throw WriteOptions.invalid("DeleteOptions", errors) }
+    guard errors.isEmpty else { throw WriteOptions.invalidOptionsError("DeleteOptions", errors) }
   }
 
   /// Returns the options for one object. If neither the options nor the object specify a
@@ -77,7 +77,7 @@ struct DeleteRequest: Equatable, Sendable {
   {
     let kind = Kind(
       group: "", version: "v1", name: "DeleteOptions", plural: "", isNamespaced: false)
-    let reader = RequestBody(kind: kind, validation: .ignore, isOptions: true)
+    let reader = RequestBodyDecoder(kind: kind, validation: .ignore, isOptions: true)
     return MetaV1.DeleteOptions(try reader.decode(request).object)
   }
 
@@ -94,7 +94,7 @@ struct DeleteRequest: Equatable, Sendable {
       options.gracePeriodSeconds = seconds
     }
     options.propagationPolicy = target["propagationPolicy"]
-    options.orphanDependents = target.flag("orphanDependents")
+    options.orphanDependents = target.booleanParameter("orphanDependents")
     return options
   }
 }

@@ -2,9 +2,9 @@ import Base
 import JSON
 
 /// The error messages of Go's encoding/json, which users know from Kubernetes.
-enum GoJSON {
+enum GoJSONErrorMessages {
   /// Returns Go's message for invalid JSON, or this parser's message if Go would accept the text.
-  static func text(of error: JSONError, in body: Bytes) -> String {
-    GoSyntaxError.text(of: body) ?? "\(error)"
+  static func message(of error: JSONError, in body: Bytes) -> String {
+    GoJSONSyntaxChecker.errorMessage(of: body) ?? "\(error)"
   }
 }

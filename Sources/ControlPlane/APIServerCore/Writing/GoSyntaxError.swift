@@ -2,7 +2,7 @@ import Base
 
 /// Reproduces the syntax error messages of Go's encoding/json (scanner.go), because users search
 /// for them.
-struct GoSyntaxError {
+struct GoJSONSyntaxChecker {
   private let text: [UInt8]
   private var offset = 0
   /// The stack of open containers: true for an object, false for an array.
@@ -13,8 +13,8 @@ struct GoSyntaxError {
   }
 
   /// Returns nil if Go would accept the text.
-  static func text(of body: Bytes) -> String? {
-    var scanner = GoSyntaxError(text: body.array)
+  static func errorMessage(of body: Bytes) -> String? {
+    var scanner = GoJSONSyntaxChecker(text: body.array)
     do throws(Failure) {
       try scanner.scan()
       return nil
@@ -33,32 +33,32 @@ struct GoSyntaxError {
     var expectsValue = true
     while true {
       if expectsValue {
-        expectsValue = try value()
+        expectsValue = try scanValue()
         if expectsValue { continue }
       }
       guard let isObject = open.last else { break }
-      let byte = try next()
+      let byte = try readNonSpaceByte()
       switch byte {
       case UInt8(ascii: ","):
-        if isObject { try key(try next()) }
+        if isObject { try scanKey(try readNonSpaceByte()) }
         expectsValue = true
       case UInt8(ascii: "}") where isObject, UInt8(ascii: "]") where !isObject: open.removeLast()
       default:
-        throw invalid(byte, isObject ? "after object key:value pair" : "after array element")
+        throw invalidCharacterError(byte, isObject ? "after object key:value pair" : "after array element")
       }
     }
     skipSpace()
-    if offset < text.count { throw invalid(text[offset], "after top-level value") }
+    if offset < text.count { throw invalidCharacterError(text[offset], "after top-level value") }
   }
 
   /// Scans a value. Returns true if it opened a container whose first value must follow.
-  private mutating func value() throws(Failure) -> Bool {
-    let byte = try next()
+  private mutating func scanValue() throws(Failure) -> Bool {
+    let byte = try readNonSpaceByte()
     switch byte {
     case UInt8(ascii: "{"):
-      let first = try next()
+      let first = try readNonSpaceByte()
       if first == UInt8(ascii: "}") { return false }
-      try key(first)
+      try scanKey(first)
       open.append(true)
       return true
     case UInt8(ascii: "["):
@@ -69,28 +69,28 @@ struct GoSyntaxError {
       }
       open.append(false)
       return true
-    case UInt8(ascii: "\""): try string()
-    case UInt8(ascii: "t"): try literal("true")
-    case UInt8(ascii: "f"): try literal("false")
-    case UInt8(ascii: "n"): try literal("null")
-    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try number(byte)
-    default: throw invalid(byte, "looking for beginning of value")
+    case UInt8(ascii: "\""): try scanString()
+    case UInt8(ascii: "t"): try scanLiteral("true")
+    case UInt8(ascii: "f"): try scanLiteral("false")
+    case UInt8(ascii: "n"): try scanLiteral("null")
+    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try scanNumber(byte)
+    default: throw invalidCharacterError(byte, "looking for beginning of value")
     }
     return false
   }
 
-  private mutating func key(_ byte: UInt8) throws(Failure) {
+  private mutating func scanKey(_ byte: UInt8) throws(Failure) {
     guard byte == UInt8(ascii: "\"") else {
-      throw invalid(byte, "looking for beginning of object key string")
+      throw invalidCharacterError(byte, "looking for beginning of object key string")
     }
-    try string()
-    let colon = try next()
-    guard colon == UInt8(ascii: ":") else { throw invalid(colon, "after object key") }
+    try scanString()
+    let colon = try readNonSpaceByte()
+    guard colon == UInt8(ascii: ":") else { throw invalidCharacterError(colon, "after object key") }
   }
 
   // MARK: - Scalars
 
-  private mutating func string() throws(Failure) {
+  private mutating func scanString() throws(Failure) {
     while true {
       let byte = try readByte()
       switch byte {
@@ -101,51 +101,51 @@ struct GoSyntaxError {
           for _ in 0..<4 {
             let digit = try readByte()
             guard digit.isHexDigit else {
-              throw invalid(digit, "in \\u hexadecimal character escape")
+              throw invalidCharacterError(digit, "in \\u hexadecimal character escape")
             }
           }
         } else if !"\"\\/bfnrt".utf8.contains(escape) {
-          throw invalid(escape, "in string escape code")
+          throw invalidCharacterError(escape, "in string escape code")
         }
-      case 0..<0x20: throw invalid(byte, "in string literal")
+      case 0..<0x20: throw invalidCharacterError(byte, "in string literal")
       default: break
       }
     }
   }
 
-  private mutating func literal(_ word: String) throws(Failure) {
+  private mutating func scanLiteral(_ word: String) throws(Failure) {
     for expected in word.utf8.dropFirst() {
       let byte = try readByte()
       guard byte == expected else {
-        throw invalid(
+        throw invalidCharacterError(
           byte, "in literal \(word) (expecting '\(Character(Unicode.Scalar(expected)))')")
       }
     }
   }
 
-  private mutating func number(_ first: UInt8) throws(Failure) {
+  private mutating func scanNumber(_ first: UInt8) throws(Failure) {
     var digit = first
     if digit == UInt8(ascii: "-") {
       digit = try readByte()
-      guard digit.isDigit else { throw invalid(digit, "in numeric literal") }
+      guard digit.isDigit else { throw invalidCharacterError(digit, "in numeric literal") }
     }
     if digit != UInt8(ascii: "0") { skipDigits() }
-    if accept(oneOf: ".") { try digits("after decimal point in numeric literal") }
+    if accept(oneOf: ".") { try scanDigits("after decimal point in numeric literal") }
     if accept(oneOf: "eE") {
       _ = accept(oneOf: "+-")
-      try digits("in exponent of numeric literal")
+      try scanDigits("in exponent of numeric literal")
     }
   }
 
-  private mutating func digits(_ context: String) throws(Failure) {
+  private mutating func scanDigits(_ context: String) throws(Failure) {
     let byte = try readByte()
-    guard byte.isDigit else { throw invalid(byte, context) }
+    guard byte.isDigit else { throw invalidCharacterError(byte, context) }
     skipDigits()
   }
 
   // MARK: - Bytes
 
-  private mutating func next() throws(Failure) -> UInt8 {
+  private mutating func readNonSpaceByte() throws(Failure) -> UInt8 {
     skipSpace()
     return try readByte()
   }
@@ -171,7 +171,7 @@ struct GoSyntaxError {
   }
 
   /// Returns an error that quotes the byte as Go does.
-  private func invalid(_ byte: UInt8, _ context: String) -> Failure {
+  private func invalidCharacterError(_ byte: UInt8, _ context: String) -> Failure {
     let character: String
     switch byte {
     case UInt8(ascii: "'"): character = #"\'"#

@@ -16,7 +16,7 @@ struct NormalizedObject: Equatable, Sendable {
   /// Throws for the first value that cannot be decoded.
   init(_ object: JSONObject, _ type: TypeSchema) throws(SchemaProblem) {
     self.object = object
-    let problems = SchemaCheck.problems(
+    let problems = SchemaValidator.problems(
       in: object, type: type, requiresFields: false, problemsMax: Self.problemsMax)
     for problem in problems {
       switch problem.reason {
@@ -26,22 +26,22 @@ struct NormalizedObject: Equatable, Sendable {
       }
     }
     if problems.count >= Self.problemsMax,
-      let problem = SchemaCheck.firstUndecodable(in: object, type: type)
+      let problem = SchemaValidator.firstDecodingProblem(in: object, type: type)
     {
       throw problem
     }
-    if !unknownFields.isEmpty { self.object = SchemaCheck.pruned(object, type: type) }
-    self.object = type.decoded(self.object)
+    if !unknownFields.isEmpty { self.object = SchemaValidator.pruned(object, type: type) }
+    self.object = type.roundTripped(self.object)
   }
 
   /// Prunes a custom object to its schema. Throws if its metadata cannot be decoded.
-  init(_ object: JSONObject, _ custom: CustomVersion) throws(UndecodableMetadata) {
+  init(_ object: JSONObject, _ custom: CustomKindVersion) throws(UndecodableMetadataError) {
     (self.object, unknownFields) = try custom.version.schema.pruned(object)
   }
 
   /// A strict decoding error for each unknown field of a custom object.
   var strictErrors: [String] {
-    unknownFields.prefix(Self.problemsMax).map { "unknown field \(GoText.quoted($0))" }
+    unknownFields.prefix(Self.problemsMax).map { "unknown field \(GoStringFormatting.quoted($0))" }
   }
 
   /// Throws 422 if a custom object's kind or apiVersion does not match.
@@ -52,7 +52,7 @@ struct NormalizedObject: Equatable, Sendable {
       return actual == expected
         ? nil
         : FieldError(
-          path: field, type: .invalid, value: GoText.quoted(actual), detail: "must be \(expected)")
+          path: field, type: .invalid, value: GoStringFormatting.quoted(actual), detail: "must be \(expected)")
     }
     guard errors.isEmpty else {
       throw APIStatus(.invalid(kind, name: object.metadata.name, errors))

@@ -29,17 +29,17 @@ enum ObjectAspect: String, Hashable, Sendable {
   /// Returns the object as a client sees it, without a resourceVersion.
   func clientView(_ object: JSONObject, _ target: WriteTarget) -> JSONObject {
     switch self {
-    case .scale: Scale.of(object, target.kind)
+    case .scale: Scale.fromObject(object, target.kind)
     case .mainResource, .status, .finalize, .ephemeralContainers, .resize, .approval:
-      KindVersion.served(object, as: target.served)
+      KindVersionConverter.convertForServing(object, as: target.served)
     }
   }
 
   /// Returns the write that changes this aspect of the object to `shown`.
   func intent(
     from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
-  ) throws(APIStatus) -> Intent {
-    let desired = self == .scale ? submitted : KindVersion.stored(submitted, of: target.kind)
+  ) throws(APIStatus) -> WriteIntent {
+    let desired = self == .scale ? submitted : KindVersionConverter.convertForStorage(submitted, of: target.kind)
     // The registry validates only complete objects, and an apply or a conversion can yield any
     // value.
     if self != .mainResource, self != .scale {

@@ -6,8 +6,8 @@ import ReconcilerKit
 
 /// Builds the response of a write. The format is chosen first, so that nothing is written for a
 /// client that accepts no response format.
-struct ObjectResponse: Sendable {
-  let representation: Representation
+struct WriteResponseBuilder: Sendable {
+  let representation: ResponseFormat
   let target: WriteTarget
   let aspect: ObjectAspect
   let status: StatusCode
@@ -15,7 +15,7 @@ struct ObjectResponse: Sendable {
 
   func response(_ object: StoredObject) -> APIResponse {
     guard aspect != .scale, let state = ObjectState(object) else {
-      return document(object.json, revision: object.modRevision)
+      return documentResponse(object.json, revision: object.modRevision)
     }
     return representation.response(status, state, as: target.served, now: now)
   }
@@ -23,14 +23,14 @@ struct ObjectResponse: Sendable {
   /// Returns the response for an object that a Txn writes. `revision` is 0 if it was not stored.
   func response(_ written: ObjectTransaction.WrittenObject, revision: Int64) -> APIResponse {
     guard aspect != .scale, revision > 0 else {
-      return document(written.json, revision: revision)
+      return documentResponse(written.json, revision: revision)
     }
     return representation.response(
       status, ObjectState(written.key, written.value, revision: revision), as: target.served,
       now: now)
   }
 
-  private func document(_ json: JSONObject, revision: Int64) -> APIResponse {
+  private func documentResponse(_ json: JSONObject, revision: Int64) -> APIResponse {
     var shown = aspect.clientView(json, target)
     shown.metadata.resourceVersion = revision > 0 ? String(revision) : ""
     return representation.response(status, document: shown)

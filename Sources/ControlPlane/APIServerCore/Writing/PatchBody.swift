@@ -12,19 +12,19 @@ enum PatchBody: Equatable, Sendable {
   static let apply = "application/apply-patch+yaml"
 
   init(_ request: APIRequest) throws(APIStatus) {
-    let type = BodyFormat.name(in: request.fields) ?? ""
+    let type = BodyFormat.mediaType(in: request.fields) ?? ""
     switch type {
     case "application/json-patch+json":
       self = .json(
-        try Self.jsonPatch(request.body),
-        strictErrors: StrictFields.errors(in: request.body, as: .patch))
+        try Self.parseJSONPatch(request.body),
+        strictErrors: StrictFieldChecker.errors(in: request.body, as: .patch))
     case "application/merge-patch+json":
       var strictErrors: [String] = []
-      let patch = try Self.object(request.body, "error decoding patch: ", &strictErrors)
+      let patch = try Self.parseObject(request.body, "error decoding patch: ", &strictErrors)
       self = .merge(patch, strictErrors: strictErrors)
     case "application/strategic-merge-patch+json":
       var strictErrors: [String] = []
-      let patch = try Self.object(request.body, "", &strictErrors)
+      let patch = try Self.parseObject(request.body, "", &strictErrors)
       self = .strategic(patch, strictErrors: strictErrors)
     default: throw Self.unsupported
     }
@@ -34,13 +34,13 @@ enum PatchBody: Equatable, Sendable {
   private static let unsupported = APIStatus(
     415, "UnsupportedMediaType", "415: Unsupported Media Type", APIStatus.Details())
 
-  private static func jsonPatch(_ body: Bytes) throws(APIStatus) -> JSONPatch {
+  private static func parseJSONPatch(_ body: Bytes) throws(APIStatus) -> JSONPatch {
     var duplicates: [String] = []
     let document: JSONValue
     do throws(JSONError) {
       document = try JSONValue(parsing: body, duplicates: &duplicates)
     } catch {
-      throw .badRequest("error decoding patch: \(GoJSON.text(of: error, in: body))")
+      throw .badRequest("error decoding patch: \(GoJSONErrorMessages.message(of: error, in: body))")
     }
     do throws(JSONPatchError) {
       return try JSONPatch(document)
@@ -60,7 +60,7 @@ enum PatchBody: Equatable, Sendable {
     }
   }
 
-  private static func object(
+  private static func parseObject(
     _ body: Bytes, _ prefix: String, _ strictErrors: inout [String]
   ) throws(APIStatus) -> JSONObject {
     let value: JSONValue
@@ -68,14 +68,14 @@ enum PatchBody: Equatable, Sendable {
     do throws(JSONError) {
       value = try JSONValue(parsing: body, duplicates: &duplicates)
     } catch {
-      throw .badRequest(prefix + GoJSON.text(of: error, in: body))
+      throw .badRequest(prefix + GoJSONErrorMessages.message(of: error, in: body))
     }
     guard let object = value.object else {
       throw .badRequest(
         "\(prefix)json: cannot unmarshal \(value.goKind) "
           + "into Go value of type map[string]interface {}")
     }
-    if !duplicates.isEmpty { strictErrors = StrictFields.errors(in: body, as: .free) }
+    if !duplicates.isEmpty { strictErrors = StrictFieldChecker.errors(in: body, as: .free) }
     return object
   }
 
@@ -138,7 +138,7 @@ enum PatchBody: Equatable, Sendable {
 
   /// Returns the value that an error about the patched object quotes (patcher.applyJSPatch,
   /// strategicPatchObject).
-  func errorValue(_ patched: JSONValue) -> String {
+  func valueForErrorMessage(_ patched: JSONValue) -> String {
     switch self {
     case .json, .merge: "\"\(patched.sorted.text())\""
     case .strategic(let patch, _): "\"\(JSONValue.object(patch).goText)\""

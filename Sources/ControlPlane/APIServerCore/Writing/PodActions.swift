@@ -10,7 +10,7 @@ extension WriteRequest {
   // MARK: - Binding
 
   /// Handles `pods/NAME/binding`, and `bindings`, which names the pod in its body.
-  mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
+  mutating func bindPod(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     let binding = try decodeAction(.bindingBody, &exchange, options)
     let uid = binding.metadata.uid
@@ -38,15 +38,15 @@ extension WriteRequest {
         500, "", texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]")
     }
     let transaction = try transaction(
-      [.bind(pod: existing(), node: node)], manager: manager(options))
+      [.bind(pod: requireExistingObject(), node: node)], manager: fieldManager(options))
     return commitAction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
   /// Decodes the body of an action, which must name the same pod as the path.
   private func decodeAction(
-    _ kind: Kind, _ exchange: inout Exchange, _ options: WriteOptions
+    _ kind: Kind, _ exchange: inout RequestState, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
-    let reader = RequestBody(kind: kind, validation: options.fieldValidation)
+    let reader = RequestBodyDecoder(kind: kind, validation: options.fieldValidation)
     let decoded = try reader.decode(exchange.request)
     exchange.warnings = decoded.warnings
     var object = decoded.object
@@ -59,7 +59,7 @@ extension WriteRequest {
 
   /// Commits the action and responds with a Status, because an action creates no object.
   private func commitAction(
-    _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool
+    _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool
   ) -> HandlerAction {
     let success: JSONValue = [
       "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "code": 201,
@@ -80,14 +80,14 @@ extension WriteRequest {
   // MARK: - Eviction
 
   /// Deletes a pod if its disruption budget allows it.
-  mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
+  mutating func evictPod(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     let eviction = try decodeAction(.eviction, &exchange, options)
     let request = try DeleteRequest(MetaV1.DeleteOptions(value: eviction["deleteOptions"]))
     // A Txn cannot assert that a pod has no budget, so the view must contain every budget.
     guard exchange.isFresh else { return .refresh }
-    let pod = try existing()
-    try check(request, pod)
+    let pod = try requireExistingObject()
+    try checkPreconditions(request, pod)
     let step: Step
     do throws(VoluntaryEviction.Failure) {
       step = try VoluntaryEviction.step(

@@ -23,8 +23,8 @@ struct PodWarnings {
   /// The warnings before and after those about containers, in Kubernetes' order.
   var leading: [String] {
     labels + spreads + deprecatedAnnotations + volumes
-      + duplicates(spec.hostAliases.map(\.ip), in: "hostAliases", field: "ip")
-      + duplicates(spec.imagePullSecrets.map(\.name), in: "imagePullSecrets", field: "name")
+      + duplicateWarnings(spec.hostAliases.map(\.ip), in: "hostAliases", field: "ip")
+      + duplicateWarnings(spec.imagePullSecrets.map(\.name), in: "imagePullSecrets", field: "name")
       + emptySecrets + podProfile
   }
 
@@ -131,7 +131,7 @@ struct PodWarnings {
     { $0 }
   }
 
-  func profiles(of container: CoreV1.Container) -> [String] {
+  func securityProfileWarnings(of container: CoreV1.Container) -> [String] {
     let (name, context) = (container.name, container.securityContext)
     var warnings: [String] = []
     if context?.seccompProfile == nil {
@@ -175,11 +175,11 @@ struct PodWarnings {
 
   // MARK: - Values
 
-  private func duplicates(_ values: [String], in list: String, field: String) -> [String] {
+  private func duplicateWarnings(_ values: [String], in list: String, field: String) -> [String] {
     var seen: Set<String> = []
     return values.enumerated().compactMap { index, value in
       guard !seen.insert(value).inserted else { return nil }
-      return "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoText.quoted(value))"
+      return "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoStringFormatting.quoted(value))"
     }
   }
 

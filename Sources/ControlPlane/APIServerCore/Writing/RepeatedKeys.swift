@@ -2,12 +2,12 @@ import Base
 import JSON
 
 /// The duplicate keys of a YAML body, with the messages of Go's decoder (sigs.k8s.io/yaml).
-struct RepeatedKeys {
+struct DuplicateYAMLKeys {
   let lines: [String]
 
   init(_ keys: [YAMLDocument.DuplicateKey]) {
     lines = keys.map { repeated in
-      let key = repeated.key.string.map(GoText.quoted) ?? repeated.key.text()
+      let key = repeated.key.string.map(GoStringFormatting.quoted) ?? repeated.key.text()
       return "line \(repeated.valuePosition.line): key \(key) already set in map"
     }
   }

@@ -12,25 +12,25 @@ enum Scale {
   private static let actualPath = MemberPath(".status.replicas")
 
   /// Returns the path of the desired replica count in objects of a kind.
-  static func desiredPath(_ kind: Kind) -> MemberPath {
+  static func specReplicasPath(_ kind: Kind) -> MemberPath {
     kind.custom?.version.scale?.specReplicas ?? specPath
   }
 
   /// Returns the Scale of a custom object. Throws 500 if it has no replicas field.
-  static func state(
-    of state: ObjectState, _ custom: CustomVersion, _ kind: Kind
+  static func scaleState(
+    of state: ObjectState, _ custom: CustomKindVersion, _ kind: Kind
   ) throws(APIStatus) -> ObjectState {
     var object = state.json(as: custom)
-    let path = desiredPath(kind)
+    let path = specReplicasPath(kind)
     guard path.value(in: object) != nil else {
       throw .internalError("the spec replicas field \"\(path.text)\" does not exist")
     }
     object.metadata.resourceVersion = ""
-    return ObjectState(state.key, of(object, kind).bytes, revision: state.revision)
+    return ObjectState(state.key, fromObject(object, kind).bytes, revision: state.revision)
   }
 
   /// Returns the Scale that the scale subresource serves for an object.
-  static func of(_ object: JSONObject, _ kind: Kind) -> JSONObject {
+  static func fromObject(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
     var scaleMetadata = JSONObject()
     for name in [
@@ -39,12 +39,12 @@ enum Scale {
       if let value = meta?[name], !value.isNull { scaleMetadata[name] = value }
     }
     let paths = kind.custom?.version.scale
-    let desired = desiredPath(kind).value(in: object)?.int64 ?? 0
+    let desired = specReplicasPath(kind).value(in: object)?.int64 ?? 0
     let actual = (paths?.statusReplicas ?? actualPath).value(in: object)?.int64 ?? 0
     var status = JSONObject([.init(name: "replicas", value: .number(actual))])
     let selector =
       kind.isCustom
-      ? paths?.selector?.value(in: object)?.string : selector(object["spec"]?["selector"], kind)
+      ? paths?.selector?.value(in: object)?.string : selectorString(object["spec"]?["selector"], kind)
     if let selector, !kind.isCustom || !selector.isEmpty { status["selector"] = .string(selector) }
     return JSONObject([
       .init(name: "kind", value: "Scale"), .init(name: "apiVersion", value: "autoscaling/v1"),
@@ -63,8 +63,8 @@ enum Scale {
     // A custom kind's own validation reports the error.
     if !kind.isCustom { try checkReplicas(replicas, name: current.meta.name) }
     var object = current.json
-    desiredPath(kind).set(.number(replicas), in: &object)
-    object.edit("metadata") { meta in
+    specReplicasPath(kind).set(.number(replicas), in: &object)
+    object.editMember("metadata") { meta in
       for name in ["uid", "resourceVersion"] {
         if let value = scale["metadata"]?[name]?.string, !value.isEmpty {
           meta[name] = .string(value)
@@ -87,7 +87,7 @@ enum Scale {
   }
 
   /// Returns the selector in `labelSelector` query syntax, or nil if there is none.
-  private static func selector(_ selector: JSONValue?, _ kind: Kind) -> String? {
+  private static func selectorString(_ selector: JSONValue?, _ kind: Kind) -> String? {
     guard let selector, !selector.isNull else { return nil }
     let json: JSONValue = kind == .replicationController ? ["matchLabels": selector] : selector
     return try? LabelSelector(json: json).description

@@ -7,18 +7,18 @@ import Objects
 ///
 /// It scans the text again, because a parsed object has lost both. Use it only for bodies that are
 /// known to have such errors. The text must be valid JSON.
-struct StrictFields {
+struct StrictFieldChecker {
   private let text: [UInt8]
   private let isPatch: Bool
   private var offset = 0
-  private var path: [Step] = []
+  private var path: [PathComponent] = []
   private var errors: [String] = []
   /// The hashes of the reported errors. A path is formatted only once it is known to be new,
   /// because a body may repeat a member below a very long name many times.
   private var reported: Set<Int> = []
 
   /// One path component, such as `spec`, `.containers` or `[0]`.
-  private struct Step {
+  private struct PathComponent {
     let text: String
     /// The hash of the path up to and including this component.
     let hash: Int
@@ -28,7 +28,7 @@ struct StrictFields {
   private static let errorsMax = 100
 
   /// The expected type of a value.
-  enum Shape {
+  enum ExpectedType {
     case type(FieldType)
     /// Any value that the decoder reads generically. Only duplicate members are reported.
     case free
@@ -39,10 +39,10 @@ struct StrictFields {
     case operation
   }
 
-  static func errors(in text: Bytes, as shape: Shape) -> [String] {
+  static func errors(in text: Bytes, as shape: ExpectedType) -> [String] {
     let isPatch = if case .patch = shape { true } else { false }
-    var fields = StrictFields(text: text.array, isPatch: isPatch)
-    fields.read(shape)
+    var fields = StrictFieldChecker(text: text.array, isPatch: isPatch)
+    fields.readValue(shape)
     return fields.errors
   }
 
@@ -60,18 +60,18 @@ struct StrictFields {
 
   // MARK: - Values
 
-  private mutating func read(_ shape: Shape) {
+  private mutating func readValue(_ shape: ExpectedType) {
     skipSpace()
     switch byte {
     case UInt8(ascii: "{"): readObject(shape)
     case UInt8(ascii: "["): readArray(shape)
-    case UInt8(ascii: "\""): _ = string()
+    case UInt8(ascii: "\""): _ = readString()
     default:
       while let byte, !",]} \t\r\n".utf8.contains(byte) { offset += 1 }
     }
   }
 
-  private mutating func readObject(_ shape: Shape) {
+  private mutating func readObject(_ shape: ExpectedType) {
     var names: Set<Bytes> = []
     offset += 1
     while true {
@@ -81,23 +81,23 @@ struct StrictFields {
         skipSpace()
       }
       guard byte == UInt8(ascii: "\"") else { break }
-      let name = string()
+      let name = readString()
       skipSpace()
       offset += 1
-      enter(path.isEmpty ? name : ".\(name)")
-      if let member = shape.member(name) {
-        if !shape.isOpaque, !names.insert(Bytes(name)).inserted { report("duplicate") }
-        read(member)
+      pushPathComponent(path.isEmpty ? name : ".\(name)")
+      if let member = shape.memberType(name) {
+        if !shape.isOpaque, !names.insert(Bytes(name)).inserted { recordError("duplicate") }
+        readValue(member)
       } else {
-        report("unknown")
-        read(.opaque)
+        recordError("unknown")
+        readValue(.opaque)
       }
       path.removeLast()
     }
     offset += 1
   }
 
-  private mutating func readArray(_ shape: Shape) {
+  private mutating func readArray(_ shape: ExpectedType) {
     offset += 1
     var index = 0
     while true {
@@ -105,28 +105,28 @@ struct StrictFields {
       if byte == UInt8(ascii: ",") { offset += 1 }
       skipSpace()
       guard let byte, byte != UInt8(ascii: "]") else { break }
-      enter("[\(index)]")
-      read(shape.element)
+      pushPathComponent("[\(index)]")
+      readValue(shape.element)
       path.removeLast()
       index += 1
     }
     offset += 1
   }
 
-  private mutating func enter(_ text: String) {
-    path.append(Step(text: text.truncated(), hash: Self.hash(path.last?.hash ?? 0, text)))
+  private mutating func pushPathComponent(_ text: String) {
+    path.append(PathComponent(text: text.truncated(), hash: Self.pathHash(path.last?.hash ?? 0, text)))
   }
 
-  private static func hash(_ parent: Int, _ text: String) -> Int {
+  private static func pathHash(_ parent: Int, _ text: String) -> Int {
     var hasher = Hasher()
     hasher.combine(parent)
     hasher.combine(text)
     return hasher.finalize()
   }
 
-  private mutating func report(_ problem: String) {
+  private mutating func recordError(_ problem: String) {
     guard errors.count < Self.errorsMax,
-      reported.insert(Self.hash(path.last?.hash ?? 0, problem)).inserted
+      reported.insert(Self.pathHash(path.last?.hash ?? 0, problem)).inserted
     else { return }
     let fieldPath = path.map(\.text).joined()
     errors.append("\(isPatch ? "json patch " : "")\(problem) field \"\(fieldPath)\"")
@@ -140,7 +140,7 @@ struct StrictFields {
     while let byte, [0x20, 0x09, 0x0A, 0x0D].contains(byte) { offset += 1 }
   }
 
-  private mutating func string() -> String {
+  private mutating func readString() -> String {
     let start = offset
     offset += 1
     while let byte, byte != UInt8(ascii: "\"") {
@@ -154,13 +154,13 @@ struct StrictFields {
   }
 }
 
-extension StrictFields.Shape {
+extension StrictFieldChecker.ExpectedType {
   fileprivate var isOpaque: Bool {
     if case .opaque = self { true } else { false }
   }
 
   /// Returns the shape of a member, or nil if it is unknown.
-  fileprivate func member(_ name: String) -> Self? {
+  fileprivate func memberType(_ name: String) -> Self? {
     switch self {
     case .type(.object(let type)):
       guard let type = Schema.kubernetes.type(type), type.form == .fields else { return .opaque }

@@ -49,10 +49,10 @@ enum UnsupportedFields {
 
   static func warnings(inPod spec: JSONObject, at fieldPath: String) -> [String] {
     pod.flatMap { warnings(.object(spec), $0.path[...], at: fieldPath, $0.effect) }
-      + processDevices(in: CoreV1.PodSpec(spec), at: fieldPath)
+      + processRuntimeDeviceWarnings(in: CoreV1.PodSpec(spec), at: fieldPath)
   }
 
-  private static func processDevices(in spec: CoreV1.PodSpec, at fieldPath: String) -> [String] {
+  private static func processRuntimeDeviceWarnings(in spec: CoreV1.PodSpec, at fieldPath: String) -> [String] {
     guard
       spec.runtimeClassName == "process" || spec.containers.contains(where: { $0.image == "none" })
     else { return [] }

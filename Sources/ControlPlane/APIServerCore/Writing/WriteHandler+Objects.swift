@@ -6,9 +6,9 @@ import ReconcilerKit
 import Registry
 
 extension WriteRequest {
-  mutating func create(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
+  mutating func handleCreate(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    var object = try body(&exchange, options)
+    var object = try decodeBody(&exchange, options)
     try ensureNamespace(&object)
     if target.kind == .pod {
       try NodeRestriction(exchange.user, serving)?.check(newPod: CoreV1.Pod(object))
@@ -19,24 +19,24 @@ extension WriteRequest {
         until: exchange.arrived.instant + ObjectRegistry.accountWait)
     }
     if options.isDryRun { object.metadata.resourceVersion = "" }
-    let transaction = try transaction([creation(of: object, exchange)], manager: manager(options))
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    let transaction = try transaction([createIntent(of: object, exchange)], manager: fieldManager(options))
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// Whether a pod should wait for its service account, which may be created shortly.
-  private func shouldWaitForServiceAccount(_ object: JSONObject, _ exchange: Exchange) -> Bool {
+  private func shouldWaitForServiceAccount(_ object: JSONObject, _ exchange: RequestState) -> Bool {
     serving.instant < exchange.arrived.instant + ObjectRegistry.accountWait
-      && WriteHandler.registry(serving.settings)
-        .awaitedAccount(of: object, target.kind, in: target.namespace, serving.view) != nil
+      && WriteHandler.makeRegistry(serving.settings)
+        .missingServiceAccount(of: object, target.kind, in: target.namespace, serving.view) != nil
   }
 
   /// Returns the intent that creates the object in its storage version. A CertificateSigningRequest
   /// gets the requester's identity, whatever its body contains (registry/certificates/certificates
   /// PrepareForCreate).
-  func creation(of object: JSONObject, _ exchange: Exchange) -> Intent {
-    var object = KindVersion.stored(object, of: target.kind)
+  func createIntent(of object: JSONObject, _ exchange: RequestState) -> WriteIntent {
+    var object = KindVersionConverter.convertForStorage(object, of: target.kind)
     if target.kind == .certificateSigningRequest, let user = exchange.user {
-      object.edit("spec") { spec in
+      object.editMember("spec") { spec in
         spec["username"] = .string(user.name)
         spec["uid"] = user.uid.isEmpty ? Optional.none : .string(user.uid)
         spec["groups"] = .array(user.groups.map(JSONValue.string))
@@ -49,11 +49,11 @@ extension WriteRequest {
     return .create(target.kind, object)
   }
 
-  mutating func update(
-    _ exchange: inout Exchange, _ aspect: ObjectAspect = .mainResource
+  mutating func handleUpdate(
+    _ exchange: inout RequestState, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    var object = try body(&exchange, options, aspect)
+    var object = try decodeBody(&exchange, options, aspect)
     try ensureNamespace(&object)
     try checkName(object)
     let metadata = object.metadata
@@ -64,14 +64,14 @@ extension WriteRequest {
       return try createByUpdate(exchange, options, object, metadata.uid)
     }
     try checkUID(metadata.uid, current.meta.uid)
-    try checkVersion(metadata.resourceVersion)
+    try checkResourceVersion(metadata.resourceVersion)
     let transaction = try transaction(
-      [aspect.intent(from: current, to: object, target)], manager: manager(options, aspect))
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+      [aspect.intent(from: current, to: object, target)], manager: fieldManager(options, aspect))
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
   private mutating func createByUpdate(
-    _ exchange: Exchange, _ options: WriteOptions, _ object: JSONObject, _ uid: String
+    _ exchange: RequestState, _ options: WriteOptions, _ object: JSONObject, _ uid: String
   ) throws(APIStatus) -> HandlerAction {
     guard UpdateRules.createOnUpdateKinds.contains(target.kind) else {
       throw APIStatus(.notFound(target.kind, name: target.name))
@@ -80,24 +80,24 @@ extension WriteRequest {
     try checkMayCreate(exchange)
     var object = object
     object.metadata.resourceVersion = ""
-    let transaction = try transaction([creation(of: object, exchange)], manager: manager(options))
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    let transaction = try transaction([createIntent(of: object, exchange)], manager: fieldManager(options))
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// An update or apply that creates an object also requires the `create` permission.
-  func checkMayCreate(_ exchange: Exchange) throws(APIStatus) {
+  func checkMayCreate(_ exchange: RequestState) throws(APIStatus) {
     guard let user = exchange.user, !user.isMaster else { return }
     var attributes = Authorization.attributes(of: exchange.info)
     attributes.verb = RequestInfo.Verb.create.rawValue
-    try Authorization.check(user, may: attributes, serving)
+    try Authorization.requirePermission(user, may: attributes, serving)
   }
 
   // MARK: - Bodies
 
-  func body(
-    _ exchange: inout Exchange, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
+  func decodeBody(
+    _ exchange: inout RequestState, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> JSONObject {
-    let reader = RequestBody(kind: aspect.bodyKind(target), validation: options.fieldValidation)
+    let reader = RequestBodyDecoder(kind: aspect.bodyKind(target), validation: options.fieldValidation)
     let decoded = try reader.decode(exchange.request)
     exchange.warnings += decoded.warnings
     return decoded.object
@@ -139,7 +139,7 @@ extension WriteRequest {
   }
 
   /// Validates the resourceVersion, which some kinds require for an update.
-  private func checkVersion(_ specified: String) throws(APIStatus) {
+  private func checkResourceVersion(_ specified: String) throws(APIStatus) {
     if !specified.isEmpty, UInt64(specified) == nil {
       throw APIStatus(
         .invalid(
@@ -150,7 +150,7 @@ extension WriteRequest {
               detail: "strconv.ParseUint: parsing \"\(specified)\": invalid syntax")
           ]))
     }
-    guard specified.isEmpty || specified == "0", !UpdateRules.isUnconditional(target.kind) else {
+    guard specified.isEmpty || specified == "0", !UpdateRules.allowsUnconditionalUpdate(target.kind) else {
       return
     }
     throw APIStatus(
@@ -182,7 +182,7 @@ enum UpdateRules {
   ]
 
   /// Whether a PUT without a resourceVersion replaces the current object.
-  static func isUnconditional(_ kind: Kind) -> Bool {
+  static func allowsUnconditionalUpdate(_ kind: Kind) -> Bool {
     !kind.isCustom && !conditional.contains(kind.directory)
   }
 }

@@ -11,47 +11,47 @@ import Schemas
 /// Each verb reads the object from the view, has the registry build a Txn, and responds with the
 /// Txn's result. If the Txn's compares fail, the handler runs again with a newer view.
 enum WriteHandler {
-  static func registry(_ settings: APISettings) -> ObjectRegistry {
+  static func makeRegistry(_ settings: APISettings) -> ObjectRegistry {
     var registry = ObjectRegistry(writer: "keelson-apiserver")
     registry.hasServiceAccounts = settings.hasServiceAccounts
     return registry
   }
 
-  static func verdict(
-    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     if let requested = exchange.info.resource, requested.resource?.kind.name == "Binding" {
-      return try bind(requested, &exchange, serving, &context)
+      return try handleBinding(requested, &exchange, serving, &context)
     }
     let target = try WriteTarget(exchange.info)
-    let representation = try Representation(exchange, of: subject(of: exchange.info))
+    let representation = try ResponseFormat(exchange, of: responseContentKind(of: exchange.info))
     var write = WriteRequest(
       target: target, representation: representation, serving: serving, context: context)
     try write.prepareAdmission(&exchange)
     defer { exchange.record(write.context.admission.notes) }
     do {
-      return try verdict(of: &write, &exchange)
+      return try dispatch(of: &write, &exchange)
     } catch {
       guard let pendingWebhook = write.pendingWebhook else { throw error }
-      return try exchange.verdict(after: pendingWebhook, serving, random: &context.random)
+      return try exchange.handleRejection(after: pendingWebhook, serving, random: &context.random)
     }
   }
 
-  private static func verdict(
-    of write: inout WriteRequest, _ exchange: inout Exchange
+  private static func dispatch(
+    of write: inout WriteRequest, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction {
     if let verdict = try write.convertCurrent(&exchange) { return verdict }
     if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
-      let verdict = try write.subresource(subresource, &exchange)
+      let verdict = try write.handleSubresource(subresource, &exchange)
       exchange.warnings += write.warnings
       return verdict
     }
     let verdict: HandlerAction
     switch exchange.info.verb {
-    case .create: verdict = try write.create(&exchange)
-    case .update: verdict = try write.update(&exchange)
-    case .patch: verdict = try write.patch(&exchange)
-    case .delete: verdict = try write.delete(&exchange)
+    case .create: verdict = try write.handleCreate(&exchange)
+    case .update: verdict = try write.handleUpdate(&exchange)
+    case .patch: verdict = try write.handlePatch(&exchange)
+    case .delete: verdict = try write.handleDelete(&exchange)
     case .deletecollection: verdict = try write.deleteCollection(&exchange)
     case .get, .list, .watch, .post, .put, .head, .options: throw .noSuchPath
     }
@@ -59,34 +59,34 @@ enum WriteHandler {
     return verdict
   }
 
-  private static func subject(of info: RequestInfo) -> Representation.Subject {
+  private static func responseContentKind(of info: RequestInfo) -> ResponseFormat.ContentKind {
     if ["binding", "eviction"].contains(info.resource?.subresource) { return .document }
     return info.verb == .deletecollection ? .list : .object
   }
 
   /// POST to `bindings`: the body names the pod.
-  private static func bind(
-    _ requested: RequestInfo.ResourceRequest, _ exchange: inout Exchange, _ serving: ServerContext,
+  private static func handleBinding(
+    _ requested: RequestInfo.ResourceRequest, _ exchange: inout RequestState, _ serving: ServerContext,
     _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .create, requested.name.isEmpty, !requested.namespace.isEmpty else {
       throw .methodNotAllowed
     }
-    let reader = RequestBody(kind: .bindingBody, validation: .ignore)
+    let reader = RequestBodyDecoder(kind: .bindingBody, validation: .ignore)
     let binding = try reader.decode(exchange.request).object
     let target = WriteTarget(podOf: binding, namespace: requested.namespace)
     var write = WriteRequest(
-      target: target, representation: try Representation(exchange, of: .document),
+      target: target, representation: try ResponseFormat(exchange, of: .document),
       serving: serving, context: context)
     write.context.admission.isExempt = true
-    return try write.bind(&exchange)
+    return try write.bindPod(&exchange)
   }
 }
 
 /// One write, decided from one view.
 struct WriteRequest {
   let target: WriteTarget
-  let representation: Representation
+  let representation: ResponseFormat
   let serving: ServerContext
   var context: PlanContext
   /// The warnings for writes that the registry accepted. Rejected writes get none.
@@ -100,7 +100,7 @@ struct WriteRequest {
   var convertedCurrent: StoredObject?
 
   init(
-    target: WriteTarget, representation: Representation, serving: ServerContext,
+    target: WriteTarget, representation: ResponseFormat, serving: ServerContext,
     context: PlanContext
   ) {
     self.target = target
@@ -113,22 +113,22 @@ struct WriteRequest {
   var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }
 
   /// Returns `current`, or throws 404.
-  func existing() throws(APIStatus) -> StoredObject {
+  func requireExistingObject() throws(APIStatus) -> StoredObject {
     guard let current else { throw APIStatus(.notFound(target.kind, name: target.name)) }
     return current
   }
 
   /// Returns the registry's Txn for these intents, attributed to a field manager.
   mutating func transaction(
-    _ intents: [Intent], guards: [Guard] = [], manager: FieldManager?
+    _ intents: [WriteIntent], guards: [Guard] = [], manager: FieldManager?
   ) throws(APIStatus) -> ObjectTransaction {
     context.manager = manager
     do throws(Rejection) {
       let intents = admitsAsScale ? try admittedAsScale(intents) : intents
-      let transaction = try WriteHandler.registry(serving.settings).transaction(
+      let transaction = try WriteHandler.makeRegistry(serving.settings).transaction(
         for: Step(intents, guards: guards), in: serving.view, context: &context)
       for intent in intents {
-        warnings += WriteWarnings.content(of: intent) + AnnotationWarnings.content(of: intent)
+        warnings += WriteWarnings.contentWarnings(of: intent) + AnnotationWarnings.warnings(of: intent)
       }
       return transaction
     } catch {
@@ -140,11 +140,11 @@ struct WriteRequest {
   /// Commits a transaction, and responds with the object that the path names.
   ///
   /// No-op writes and dry runs respond only from a fresh view.
-  func verdict(
-    _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool,
+  func commitAndRespond(
+    _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool,
     _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok
   ) throws(APIStatus) -> HandlerAction {
-    let responder = ObjectResponse(
+    let responder = WriteResponseBuilder(
       representation: representation, target: target, aspect: aspect, status: status,
       now: serving.now)
     guard !transaction.writes.isEmpty else {
@@ -155,13 +155,13 @@ struct WriteRequest {
     else {
       preconditionFailure("a write of an object writes it")
     }
-    try serving.unreadable.check(transaction)
+    try serving.unreadable.requireNoUnreadableKeys(transaction)
     // Dry runs get the same checks as real writes. A deletion grants no permissions.
     if exchange.info.verb != .delete, let user = exchange.user {
-      try Escalation.check(transaction, by: user, serving)
-      try NodeRestriction(user, serving)?.check(transaction)
+      try PrivilegeEscalationCheck.requireNoEscalation(transaction, by: user, serving)
+      try NodeRestriction(user, serving)?.admitTransaction(transaction)
       if target.kind == .certificateSigningRequest {
-        try SigningAdmission(user: user, serving: serving).check(written.json, written.key, aspect)
+        try SigningAdmission(user: user, serving: serving).admitWrite(written.json, written.key, aspect)
       }
     }
     if isDryRun {
@@ -175,7 +175,7 @@ struct WriteRequest {
     )
   }
 
-  func manager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
+  func fieldManager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
     FieldManager(
       name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)

@@ -24,14 +24,14 @@ struct WriteOptions: Equatable, Sendable {
 
   private static let managerBytesMax = 128
 
-  init(_ exchange: Exchange, isApply: Bool = false) throws(APIStatus) {
+  init(_ exchange: RequestState, isApply: Bool = false) throws(APIStatus) {
     let target = exchange.info.target
     var errors: [FieldError] = []
     let dryRun = target.values(of: "dryRun")
     isDryRun = !dryRun.isEmpty
     if let error = Self.dryRunError(dryRun) { errors.append(error) }
     let isPatch = exchange.info.verb == .patch
-    if let force = target.flag("force"), isPatch {
+    if let force = target.booleanParameter("force"), isPatch {
       isForced = force
       if !isApply {
         errors.append(
@@ -44,7 +44,7 @@ struct WriteOptions: Equatable, Sendable {
       errors.append(
         FieldError(path: "fieldManager", type: .required, detail: "is required for apply patch"))
     }
-    errors += Self.managerErrors(manager)
+    errors += Self.fieldManagerErrors(manager)
     fieldManager = manager.isEmpty ? Self.userAgentPrefix(of: exchange.request.fields) : manager
     let validation = target["fieldValidation"] ?? ""
     if let known = FieldValidation(rawValue: validation) {
@@ -55,7 +55,7 @@ struct WriteOptions: Equatable, Sendable {
           path: "fieldValidation", type: .unsupported, value: "\"\(validation)\"",
           detail: #"supported values: "", "Ignore", "Strict", "Warn""#))
     }
-    guard errors.isEmpty else { throw Self.invalid(Self.kindName(exchange.info.verb), errors) }
+    guard errors.isEmpty else { throw Self.invalidOptionsError(Self.kindName(exchange.info.verb), errors) }
   }
 
   private static func kindName(_ verb: RequestInfo.Verb) -> String {
@@ -67,7 +67,7 @@ struct WriteOptions: Equatable, Sendable {
     }
   }
 
-  static func invalid(_ kind: String, _ errors: [FieldError]) -> APIStatus {
+  static func invalidOptionsError(_ kind: String, _ errors: [FieldError]) -> APIStatus {
     let kind = Kind(
       group: "meta.k8s.io", version: "v1", name: kind, plural: "", isNamespaced: false)
     return APIStatus(.invalid(kind, name: "", errors))
@@ -81,7 +81,7 @@ struct WriteOptions: Equatable, Sendable {
       detail: #"supported values: "All""#)
   }
 
-  private static func managerErrors(_ name: String) -> [FieldError] {
+  private static func fieldManagerErrors(_ name: String) -> [FieldError] {
     var errors: [FieldError] = []
     if name.utf8.count > managerBytesMax {
       errors.append(
@@ -89,7 +89,7 @@ struct WriteOptions: Equatable, Sendable {
           path: "fieldManager", type: .tooLong,
           detail: "may not be more than \(managerBytesMax) bytes"))
     }
-    if !name.unicodeScalars.allSatisfy(GoText.isPrintable) {
+    if !name.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable) {
       errors.append(
         FieldError(
           path: "fieldManager", type: .invalid, value: "\"\(name)\"",
@@ -104,7 +104,7 @@ struct WriteOptions: Equatable, Sendable {
     var name = ""
     for scalar in agent.unicodeScalars {
       if scalar == "/" { break }
-      guard GoText.isPrintable(scalar) else { continue }
+      guard GoStringFormatting.isPrintable(scalar) else { continue }
       guard name.utf8.count + UTF8.width(scalar) <= managerBytesMax else { break }
       name.unicodeScalars.append(scalar)
     }

@@ -30,13 +30,13 @@ struct WriteTarget: Equatable, Sendable {
     (namespace, name) = (requested.namespace, requested.name)
     guard kind.isNamespaced || namespace.isEmpty else { throw .noSuchPath }
     if requested.subresource.isEmpty {
-      try Self.check(info.verb, of: resource, requested)
+      try Self.validateVerb(info.verb, of: resource, requested)
     } else {
       guard !name.isEmpty, !kind.isNamespaced || !namespace.isEmpty else { throw .noSuchPath }
     }
   }
 
-  private static func check(
+  private static func validateVerb(
     _ verb: RequestInfo.Verb, of resource: Resource, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
     let needsName: Bool

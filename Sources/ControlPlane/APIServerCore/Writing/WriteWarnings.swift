@@ -8,7 +8,7 @@ public import ReconcilerKit
 public enum WriteWarnings {
   /// Returns the warnings for every request on a deprecated kind, including reads (apiserver
   /// deprecation.WarningMessage).
-  public static func deprecation(_ kind: Kind) -> [String] {
+  public static func deprecationWarnings(_ kind: Kind) -> [String] {
     // Every request passes through here, so this cheap test excludes most of them.
     guard kind.group.isEmpty else { return [] }
     switch kind.name {
@@ -20,36 +20,36 @@ public enum WriteWarnings {
   }
 
   /// Returns the warnings for a new object, or those that an update newly introduces.
-  public static func content(of intent: Intent) -> [String] {
+  public static func contentWarnings(of intent: WriteIntent) -> [String] {
     switch intent {
     case .create(let kind, let object) where kind.isCustom:
-      return finalizers(of: object, previous: [])
+      return finalizerWarnings(of: object, previous: [])
     case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
-      return finalizers(of: object, previous: Set(old.meta.finalizers))
-    case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
+      return finalizerWarnings(of: object, previous: Set(old.meta.finalizers))
+    case .create(let kind, let object): return nameWarnings(of: object, kind) + contentWarnings(of: object, kind)
     case .update(let old, let object),
       .updateSubresource(let old, let object, .ephemeralContainers):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
-      let before = Set(content(of: old.json, key.kind))
-      return content(of: object, key.kind).filter { !before.contains($0) }
+      let before = Set(contentWarnings(of: old.json, key.kind))
+      return contentWarnings(of: object, key.kind).filter { !before.contains($0) }
     case .updateStatus, .updateSubresource, .bind, .delete, .put, .putMarker, .putRecord, .remove:
       return []
     }
   }
 
   /// Custom objects may have finalizers without a domain, which other kinds reject.
-  private static func finalizers(of object: JSONObject, previous known: Set<String>) -> [String] {
+  private static func finalizerWarnings(of object: JSONObject, previous known: Set<String>) -> [String] {
     object.metadata.finalizers.filter {
       !$0.contains(byte: "/") && !known.contains($0)
         && !["orphan", "foregroundDeletion"].contains($0)
     }.map {
-      "metadata.finalizers: \(GoText.quoted($0)): prefer a domain-qualified finalizer name to "
+      "metadata.finalizers: \(GoStringFormatting.quoted($0)): prefer a domain-qualified finalizer name to "
         + "avoid accidental conflicts with other finalizer writers"
     }
   }
 
   /// Warns about names that become part of pod hostnames but are not DNS labels.
-  private static func name(of object: JSONObject, _ kind: Kind) -> [String] {
+  private static func nameWarnings(of object: JSONObject, _ kind: Kind) -> [String] {
     let owner: String
     switch kind.directory {
     case "pods": owner = "the Pod's hostname"
@@ -60,7 +60,7 @@ public enum WriteWarnings {
     }
     // A generated name only adds letters and digits.
     let name = object.metadata.name
-    let violations = name.isEmpty ? [] : NameSyntax.validateLabel(name)
+    let violations = name.isEmpty ? [] : NameSyntax.validateDNSLabel(name)
     guard !violations.isEmpty else { return [] }
     return [
       "metadata.name: this is used in \(owner), which can result in surprising behavior; "
@@ -68,7 +68,7 @@ public enum WriteWarnings {
     ]
   }
 
-  private static func content(of object: JSONObject, _ kind: Kind) -> [String] {
+  private static func contentWarnings(of object: JSONObject, _ kind: Kind) -> [String] {
     guard let path = podSpecPath(kind) else {
       return nonPodWarnings(of: object, kind) + UnsupportedFields.warnings(in: object, of: kind)
     }
@@ -81,10 +81,10 @@ public enum WriteWarnings {
     let lists = [("initContainers", spec.initContainers), ("containers", spec.containers)]
     let containers = lists.flatMap { name, list in
       list.withPaths("\(fieldPath).\(name)").flatMap {
-        pod.profiles(of: $0) + warnings(of: $0, at: $1)
+        pod.securityProfileWarnings(of: $0) + warnings(of: $0, at: $1)
       }
     }
-    return pod.leading + AddressWarnings.pod(spec, at: fieldPath) + containers + pod.trailing
+    return pod.leading + AddressWarnings.podWarnings(spec, at: fieldPath) + containers + pod.trailing
       + UnsupportedFields.warnings(inPod: spec.json, at: fieldPath)
   }
 
@@ -96,14 +96,14 @@ public enum WriteWarnings {
     case "services":
       let hints = ["topology-mode", "topology-aware-hints"].map { "service.kubernetes.io/\($0)" }
         .filter { annotations[$0]?.lowercased() == "auto" }
-      return AddressWarnings.service(CoreV1.Service(object).spec)
+      return AddressWarnings.serviceWarnings(CoreV1.Service(object).spec)
         + hints.map {
           "metadata.annotations[\($0)]: not supported by Keelson; use spec.trafficDistribution"
         }
     case "networkpolicies":
       let spec = NetworkingV1.NetworkPolicy(object).spec
       let isIgnored = spec.json["egress"] == [] && !spec.policyTypes.contains("Egress")
-      return AddressWarnings.networkPolicy(spec)
+      return AddressWarnings.networkPolicyWarnings(spec)
         + (isIgnored
           ? ["spec.egress: an empty list denies nothing unless policyTypes has Egress"] : [])
     case "ingresses":
@@ -143,7 +143,7 @@ public enum WriteWarnings {
 
   private static func warnings(of container: CoreV1.Container, at fieldPath: String) -> [String] {
     portWarnings(container.ports, at: fieldPath)
-      + amountWarnings(container.resources, at: fieldPath)
+      + resourceQuantityWarnings(container.resources, at: fieldPath)
       + environmentWarnings(container.env, at: fieldPath)
   }
 
@@ -172,14 +172,14 @@ public enum WriteWarnings {
     return warnings
   }
 
-  private static func amountWarnings(_ resources: CoreV1.ResourceRequirements, at fieldPath: String)
+  private static func resourceQuantityWarnings(_ resources: CoreV1.ResourceRequirements, at fieldPath: String)
     -> [String]
   {
     [("limits", resources.limits), ("requests", resources.requests)].flatMap { side, amounts in
       ["memory", "ephemeral-storage"].compactMap { name in
         guard let amount = amounts[name], !amount.isInteger else { return nil }
         return "\(fieldPath).resources.\(side)[\(name)]: fractional byte value "
-          + "\(GoText.quoted(amount.description)) is invalid, must be an integer"
+          + "\(GoStringFormatting.quoted(amount.description)) is invalid, must be an integer"
       }
     }
   }
@@ -198,7 +198,7 @@ public enum WriteWarnings {
       let reference = "$(\(name))".utf8.prefix(64)
       if variable.value.utf8.firstRange(of: reference) == nil {
         warnings.append(
-          "\(fieldPath).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
+          "\(fieldPath).env[\(index)]: hides previous definition of \(GoStringFormatting.quoted(name)), "
             + "which may be dropped when using apply")
       }
     }

@@ -7,11 +7,11 @@ import Schemas
 
 /// Server-side apply: a PATCH with the fields that a manager owns. It creates a missing object.
 extension WriteRequest {
-  mutating func apply(
-    _ exchange: inout Exchange, _ aspect: ObjectAspect
+  mutating func handleApply(
+    _ exchange: inout RequestState, _ aspect: ObjectAspect
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
-    var configuration = try Self.configuration(&exchange, options)
+    var configuration = try Self.parseApplyConfiguration(&exchange, options)
     let manager = FieldManager(
       name: options.fieldManager, operation: .apply, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)
@@ -20,9 +20,9 @@ extension WriteRequest {
       try configuration.checkTypes(of: aspect.bodyKind(target))
     }
     if target.served.apiVersion != target.kind.apiVersion {
-      configuration = KindVersion.stored(configuration, of: target.kind)
+      configuration = KindVersionConverter.convertForStorage(configuration, of: target.kind)
     }
-    if aspect == .scale { configuration = try Scale.configuration(configuration, target.kind) }
+    if aspect == .scale { configuration = try Scale.applyConfiguration(configuration, target.kind) }
     var merged: JSONObject
     do throws(ApplyFailure) {
       merged = try ManagedFields.apply(
@@ -37,12 +37,12 @@ extension WriteRequest {
     guard let current else {
       return try createByApply(exchange, options, aspect, merged, manager)
     }
-    let intent: Intent =
+    let intent: WriteIntent =
       aspect == .scale
       ? .update(from: current, to: merged)
       : try aspect.intent(from: current, to: merged, target)
     let transaction = try transaction([intent], manager: manager)
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
   /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
@@ -63,7 +63,7 @@ extension WriteRequest {
   }
 
   private mutating func createByApply(
-    _ exchange: Exchange, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
+    _ exchange: RequestState, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
     _ manager: FieldManager
   ) throws(APIStatus) -> HandlerAction {
     guard aspect == .mainResource else {
@@ -81,14 +81,14 @@ extension WriteRequest {
     // A manifest that was saved from another cluster has that cluster's resourceVersion.
     var object = object
     object.metadata.resourceVersion = ""
-    let transaction = try transaction([creation(of: object, exchange)], manager: manager)
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    let transaction = try transaction([createIntent(of: object, exchange)], manager: manager)
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// Parses the body without normalizing it, because apply depends on exactly which fields it has.
   /// The body is YAML or JSON.
-  private static func configuration(
-    _ exchange: inout Exchange, _ options: WriteOptions
+  private static func parseApplyConfiguration(
+    _ exchange: inout RequestState, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
     let body = exchange.request.body
     if let first = body.array.first, first == UInt8(ascii: "{") {
@@ -104,7 +104,7 @@ extension WriteRequest {
     }
     let documents: [YAMLDocument]
     do throws(YAMLError) {
-      documents = try YAMLDocument.documents(in: body, options: RequestBody.yamlOptions(for: body))
+      documents = try YAMLDocument.documents(in: body, options: RequestBodyDecoder.yamlOptions(for: body))
     } catch {
       throw .badRequest(
         "error decoding YAML: yaml: line \(error.position.line): \(error.reason.text)")
@@ -115,7 +115,7 @@ extension WriteRequest {
           + "\((documents.first?.value ?? .null).goKind) "
           + "into Go value of type map[string]interface {}")
     }
-    let repeated = RepeatedKeys(documents[0].duplicateKeys)
+    let repeated = DuplicateYAMLKeys(documents[0].duplicateKeys)
     switch options.fieldValidation {
     case .strict:
       if let error = repeated.error {
@@ -150,7 +150,7 @@ extension JSONValue {
 
 extension Scale {
   /// Converts an applied Scale to an apply configuration for the scaled object.
-  fileprivate static func configuration(
+  fileprivate static func applyConfiguration(
     _ scale: JSONObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
     let header = AnyKind.Object(scale)
@@ -168,7 +168,7 @@ extension Scale {
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "metadata", value: .object(JSONObject(meta))),
     ])
-    if scale["spec"]?["replicas"] != nil { desiredPath(kind).set(.number(replicas), in: &object) }
+    if scale["spec"]?["replicas"] != nil { specReplicasPath(kind).set(.number(replicas), in: &object) }
     return object
   }
 }

@@ -5,15 +5,15 @@ import Objects
 import ReconcilerKit
 
 extension WriteRequest {
-  mutating func delete(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
+  mutating func handleDelete(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
-    let current = try existing()
-    try check(request, current)
+    let current = try requireExistingObject()
+    try checkPreconditions(request, current)
     let transaction = try transaction(
       [.delete(current, request.options(for: current))], manager: nil)
     guard case .delete? = transaction.writes.first, !Self.respondsWithObject(target.kind) else {
-      return try verdict(exchange, transaction, isDryRun: request.isDryRun)
+      return try commitAndRespond(exchange, transaction, isDryRun: request.isDryRun)
     }
     let deletedResponse = deletedResponse(current)
     if request.isDryRun { return exchange.isFresh ? .respond(deletedResponse) : .refresh }
@@ -21,21 +21,21 @@ extension WriteRequest {
   }
 
   /// Checks the request's preconditions (meta/v1 Preconditions).
-  func check(_ request: DeleteRequest, _ current: StoredObject) throws(APIStatus) {
+  func checkPreconditions(_ request: DeleteRequest, _ current: StoredObject) throws(APIStatus) {
     if let uid = request.uid, uid != current.meta.uid {
-      throw conflict(
+      throw conflictError(
         "the UID in the precondition (\(uid)) does not match the UID in record "
           + "(\(current.meta.uid)). The object might have been deleted and then recreated")
     }
     if let version = request.resourceVersion, version != String(current.modRevision) {
-      throw conflict(
+      throw conflictError(
         "the ResourceVersion in the precondition (\(version)) does not match the ResourceVersion "
           + "in record (\(current.modRevision)). The object might have been modified")
     }
   }
 
   /// Names the kind where other conflicts name the resource, as Kubernetes does.
-  private func conflict(_ reason: String) -> APIStatus {
+  private func conflictError(_ reason: String) -> APIStatus {
     let kind = target.kind
     let name = kind.group.isEmpty ? kind.name : "\(kind.name).\(kind.group)"
     return APIStatus(

@@ -8,34 +8,34 @@ import Schemas
 /// Handles PATCH: applies the patch to the object in the view, and writes the result like a PUT.
 /// The only preconditions are those in the patch.
 extension WriteRequest {
-  mutating func patch(
-    _ exchange: inout Exchange, _ aspect: ObjectAspect = .mainResource
+  mutating func handlePatch(
+    _ exchange: inout RequestState, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> HandlerAction {
-    try RequestBody.checkLength(exchange.request.body)
-    if BodyFormat.name(in: exchange.request.fields) == PatchBody.apply {
-      return try apply(&exchange, aspect)
+    try RequestBodyDecoder.checkLength(exchange.request.body)
+    if BodyFormat.mediaType(in: exchange.request.fields) == PatchBody.apply {
+      return try handleApply(&exchange, aspect)
     }
     let options = try WriteOptions(exchange)
     let patch = try PatchBody(exchange.request)
     if target.kind.isCustom, case .strategic = patch {
-      throw BodyFormat.unsupported([
+      throw BodyFormat.unsupportedMediaTypeError([
         "application/json-patch+json", "application/merge-patch+json", PatchBody.apply,
       ])
     }
-    let current = try existing()
-    let base = versioned(current, aspect)
+    let current = try requireExistingObject()
+    let base = servedObject(current, aspect)
     let type = Schema.kubernetes.type(of: aspect.bodyKind(target))
     let patched = try patch.applied(to: base, type: type)
     var desired = try normalized(patched, by: patch, aspect, options, &exchange)
     try ensureNamespace(&desired)
     try checkName(desired)
     let transaction = try transaction(
-      [aspect.intent(from: current, to: desired, target)], manager: manager(options, aspect))
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+      [aspect.intent(from: current, to: desired, target)], manager: fieldManager(options, aspect))
+    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
   /// Returns the object as a GET of the path would.
-  private func versioned(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
+  private func servedObject(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
     var object = current.json
     object.metadata.resourceVersion = String(current.modRevision)
     return aspect.clientView(object, target)
@@ -45,14 +45,14 @@ extension WriteRequest {
   /// invalid.
   private func normalized(
     _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
-    _ exchange: inout Exchange
+    _ exchange: inout RequestState
   ) throws(APIStatus) -> JSONObject {
     let (normalized, unknown) = try Self.normalized(patched, to: aspect.bodyKind(target), by: patch)
     let strictErrors = patch.strictErrors + unknown
     switch options.fieldValidation {
     case .strict where !strictErrors.isEmpty:
       throw Self.invalidPatch(
-        patch.errorValue(patched), "strict decoding error: \(strictErrors.joined(separator: ", "))")
+        patch.valueForErrorMessage(patched), "strict decoding error: \(strictErrors.joined(separator: ", "))")
     case .warn: exchange.warnings += strictErrors
     case .strict, .ignore: break
     }
@@ -65,17 +65,17 @@ extension WriteRequest {
   ) throws(APIStatus) -> (JSONObject, [String]) {
     if let object = patched.object, let custom = kind.custom {
       let normalized: NormalizedObject
-      do throws(UndecodableMetadata) {
+      do throws(UndecodableMetadataError) {
         normalized = try NormalizedObject(object, custom)
       } catch {
-        throw invalidPatch(patch.errorValue(patched), error.text)
+        throw invalidPatch(patch.valueForErrorMessage(patched), error.text)
       }
       try normalized.checkKind(is: kind)
       return (normalized.object, normalized.strictErrors)
     }
     guard var object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
       throw invalidPatch(
-        patch.errorValue(patched),
+        patch.valueForErrorMessage(patched),
         "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
     }
     // Kubernetes applies a strategic patch to the typed object, whose kind it cannot change.
@@ -83,16 +83,16 @@ extension WriteRequest {
       (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
     }
     if let kindError = kindError(of: object, kind) {
-      throw invalidPatch(patch.errorValue(patched), kindError)
+      throw invalidPatch(patch.valueForErrorMessage(patched), kindError)
     }
     let normalized: NormalizedObject
     do throws(SchemaProblem) {
       normalized = try NormalizedObject(object, type)
     } catch {
-      throw invalidPatch(patch.errorValue(patched), error.kubernetesText)
+      throw invalidPatch(patch.valueForErrorMessage(patched), error.kubernetesText)
     }
     let isExact = normalized.unknownFields.isEmpty
-    return (normalized.object, isExact ? [] : StrictFields.errors(in: object, type: type))
+    return (normalized.object, isExact ? [] : StrictFieldChecker.errors(in: object, type: type))
   }
 
   private static func kindError(of object: JSONObject, _ kind: Kind) -> String? {
@@ -105,7 +105,7 @@ extension WriteRequest {
     }
     // Kubernetes decodes the object as its stated kind before it detects the mismatch.
     if let type = Schema.kubernetes.type(of: other),
-      let problem = SchemaCheck.firstUndecodable(in: object, type: type)
+      let problem = SchemaValidator.firstDecodingProblem(in: object, type: type)
     {
       return problem.kubernetesText
     }

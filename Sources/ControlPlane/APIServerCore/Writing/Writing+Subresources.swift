@@ -4,8 +4,8 @@ import JSON
 import Objects
 
 extension WriteRequest {
-  mutating func subresource(
-    _ name: String, _ exchange: inout Exchange
+  mutating func handleSubresource(
+    _ name: String, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction {
     guard let verbs = ServedSubresources.verbs(of: name, below: exchange.info) else {
       throw .noSuchPath
@@ -13,15 +13,15 @@ extension WriteRequest {
     guard verbs.contains(exchange.info.verb.rawValue) else { throw .methodNotAllowed }
     if let aspect = ObjectAspect(rawValue: name) {
       switch exchange.info.verb {
-      case .update: return try update(&exchange, aspect)
-      case .patch: return try patch(&exchange, aspect)
+      case .update: return try handleUpdate(&exchange, aspect)
+      case .patch: return try handlePatch(&exchange, aspect)
       case .create, .delete, .deletecollection, .get, .list, .watch, .post, .put, .head, .options:
         throw .methodNotAllowed
       }
     }
     switch name {
-    case "binding": return try bind(&exchange)
-    case "eviction": return try evict(&exchange)
+    case "binding": return try bindPod(&exchange)
+    case "eviction": return try evictPod(&exchange)
     default: throw .noSuchPath
     }
   }

@@ -21,7 +21,7 @@ struct AlignedFields {
     parent = path
     let objects = values.compactMap { ($0 ?? [:]).object }
     isList = objects.count < values.count
-    guard let split = isList ? Self.keyed(values) : objects, !split.allSatisfy(\.isEmpty) else {
+    guard let split = isList ? Self.keyedByMergeKey(values) : objects, !split.allSatisfy(\.isEmpty) else {
       return nil
     }
     versions = split
@@ -35,7 +35,7 @@ struct AlignedFields {
   func path(of name: String) -> String {
     if isList { return "\(parent)[\(name)]" }
     let isPlain = !name.isEmpty && !name.utf8.contains { $0 <= 0x20 || "./[\"".utf8.contains($0) }
-    guard isPlain else { return "\(parent)[\(GoText.quoted(name))]" }
+    guard isPlain else { return "\(parent)[\(GoStringFormatting.quoted(name))]" }
     return parent.isEmpty ? name : "\(parent).\(name)"
   }
 
@@ -43,7 +43,7 @@ struct AlignedFields {
     isList ? .array(fields.map(\.value)) : .object(JSONObject(distinct: fields))
   }
 
-  private static func keyed(_ values: [JSONValue?]) -> [JSONObject]? {
+  private static func keyedByMergeKey(_ values: [JSONValue?]) -> [JSONObject]? {
     for key in listKeys {
       let lists = values.compactMap { ($0 ?? []).array.flatMap { elements($0, by: key) } }
       guard lists.count == values.count else { continue }

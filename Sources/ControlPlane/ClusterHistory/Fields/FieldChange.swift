@@ -17,8 +17,8 @@ public struct FieldChange: Hashable, Sendable {
   ]
 
   /// Returns the changes of the declared fields of a stored object.
-  public static func declared(from old: JSONObject, to new: JSONObject) -> [FieldChange] {
-    all(from: DeclaredContent.of(old), to: DeclaredContent.of(new))
+  public static func declaredChanges(from old: JSONObject, to new: JSONObject) -> [FieldChange] {
+    all(from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
   }
 
   static func all(from old: JSONObject?, to new: JSONObject?) -> [FieldChange] {

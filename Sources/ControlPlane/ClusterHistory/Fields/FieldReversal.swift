@@ -36,7 +36,7 @@ struct FieldReversal {
       return before
     }
     let (old, new, live) = (fields.versions[0], fields.versions[1], fields.versions[2])
-    let members = Self.order(of: live, restoring: old).compactMap { name in
+    let members = Self.mergedFieldOrder(of: live, restoring: old).compactMap { name in
       revert(live[name], new[name], old[name], at: fields.path(of: name))
         .map { JSONObject.Member(name: name, value: $0) }
     }
@@ -45,7 +45,7 @@ struct FieldReversal {
 
   /// Returns the current names, with each removed one after its former predecessor. The order of
   /// init containers and environment variables matters.
-  private static func order(of live: JSONObject, restoring old: JSONObject) -> [String] {
+  private static func mergedFieldOrder(of live: JSONObject, restoring old: JSONObject) -> [String] {
     var followers: [ExactString?: [String]] = [:]
     var predecessor: ExactString?
     for name in old.members.map(\.name) {

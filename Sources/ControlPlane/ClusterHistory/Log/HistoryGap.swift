@@ -20,7 +20,7 @@ struct HistoryGap: Hashable, Sendable {
   var end: WallTime
 
   /// Whether the state at this revision is unknown.
-  func hides(_ revision: Int64) -> Bool { (after == 0 || revision > after) && revision < through }
+  func containsRevision(_ revision: Int64) -> Bool { (after == 0 || revision > after) && revision < through }
 
   var message: String {
     let limit = "\(end.rfc3339) (revision \(through))"
@@ -43,7 +43,7 @@ struct HistoryGap: Hashable, Sendable {
   }
 
   /// Returns nil if any element is invalid.
-  static func list(_ json: JSONValue?) -> [HistoryGap]? {
+  static func decodeList(_ json: JSONValue?) -> [HistoryGap]? {
     let gaps = json?.array?.compactMap { json -> HistoryGap? in
       guard let cause = json["cause"]?.string.flatMap(Cause.init), let after = json["after"]?.int64,
         let through = json["through"]?.int64,

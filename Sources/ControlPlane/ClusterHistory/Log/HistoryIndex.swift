@@ -22,14 +22,14 @@ struct HistoryIndex {
     let isObserved: Bool
   }
 
-  struct Object {
+  struct IndexedObject {
     let key: Bytes
     fileprivate var last: Int32 = -1
     fileprivate var digest: HistoryDigest?
   }
 
   private(set) var entries: [Entry] = []
-  private(set) var objects: [Object] = []
+  private(set) var objects: [IndexedObject] = []
   private var origins: [(encoded: Bytes, decoded: WriteOrigin)] = []
   private var objectNumbers: [Bytes: Int32] = [:]
   private var originNumbers: [Bytes: Int32] = [:]
@@ -41,7 +41,7 @@ struct HistoryIndex {
   func previous(_ entry: Entry) -> Entry? { self[entry.previous] }
 
   /// Returns an object's last entry up to a revision.
-  func entry(of object: Object, at revision: Int64 = .max) -> Entry? {
+  func entry(of object: IndexedObject, at revision: Int64 = .max) -> Entry? {
     var found = self[object.last]
     while let later = found, later.revision > revision { found = previous(later) }
     return found
@@ -93,19 +93,19 @@ struct HistoryIndex {
     append(entry, key: record.key, origin: record.origin, digest: digest)
   }
 
-  mutating func move(_ position: Int32, to segment: UInt32, offset: Int) {
+  mutating func relocateEntry(_ position: Int32, to segment: UInt32, offset: Int) {
     entries[Int(position)].location.segment = segment
     entries[Int(position)].location.offset = UInt32(offset)
   }
 
   /// Restores the revision order, and drops the records that were added twice.
   mutating func sort() {
-    func order(_ entry: Entry) -> (Int64, Int) { (entry.revision, entry.isObserved ? 1 : 0) }
-    if zip(entries, entries.dropFirst()).contains(where: { order($1) < order($0) }) {
-      rebuild(from: entries.sorted { order($0) < order($1) })
+    func sortKey(_ entry: Entry) -> (Int64, Int) { (entry.revision, entry.isObserved ? 1 : 0) }
+    if zip(entries, entries.dropFirst()).contains(where: { sortKey($1) < sortKey($0) }) {
+      rebuild(from: entries.sorted { sortKey($0) < sortKey($1) })
     }
     remove(
-      entries.compactMap { entry in previous(entry).flatMap { order($0) == order(entry) ? $0 : nil }
+      entries.compactMap { entry in previous(entry).flatMap { sortKey($0) == sortKey(entry) ? $0 : nil }
       })
   }
 
@@ -134,7 +134,7 @@ struct HistoryIndex {
     entry.object = objectNumbers[key] ?? Int32(objects.count)
     if entry.object == objects.count {
       let copy = Bytes(key.array)
-      objects.append(Object(key: copy))
+      objects.append(IndexedObject(key: copy))
       objectNumbers[copy] = entry.object
     }
     entry.origin = originNumbers[origin] ?? Int32(origins.count)

@@ -5,16 +5,16 @@ import Registry
 extension HistoryLog {
   /// Removes the changes up to a time. If more than `bytesMax` are left, it also removes the oldest
   /// changes of the namespaces that use the most. The last version of an object is always kept.
-  mutating func expire(through time: WallTime, bytesMax: Int) throws(HistoryError) {
+  mutating func expireChanges(through time: WallTime, bytesMax: Int) throws(HistoryError) {
     let lastOld = index.entries.prefix { $0.time <= time }.last?.revision ?? 0
-    let old = index.entries(after: 0, through: lastOld).filter { !unused(after: $0).isEmpty }
-    var expired = old.flatMap(unused)
+    let old = index.entries(after: 0, through: lastOld).filter { !unneededEntries(after: $0).isEmpty }
+    var expired = old.flatMap(unneededEntries)
     var (common, horizons) = (manifest.commonGaps, manifest.horizons)
-    if let last = old.last { common = common.starting(with: horizon(at: last)) }
-    let excess = manifest.bytesUsed - Self.bytes(of: expired) - bytesMax
+    if let last = old.last { common = common.starting(with: initialGap(at: last)) }
+    let excess = manifest.bytesUsed - Self.totalBytes(of: expired) - bytesMax
     for (scope, entries) in excess > 0 ? oldestEntries(after: lastOld, freeing: excess) : [:] {
-      expired += entries.flatMap(unused)
-      if let last = entries.last { horizons[scope] = horizon(at: last) }
+      expired += entries.flatMap(unneededEntries)
+      if let last = entries.last { horizons[scope] = initialGap(at: last) }
     }
     guard !expired.isEmpty else { return }
     manifest.setGaps(common: common, horizons: horizons)
@@ -23,7 +23,7 @@ extension HistoryLog {
   }
 
   /// Returns the records that are not needed to know the state after an entry.
-  private func unused(after entry: Entry) -> [Entry] {
+  private func unneededEntries(after entry: Entry) -> [Entry] {
     let replaced = index.previous(entry).flatMap { $0.operation == .remove ? nil : $0 }
     return [replaced, entry.operation == .remove ? entry : nil].compactMap(\.self)
   }
@@ -34,9 +34,9 @@ extension HistoryLog {
       if case .object(let key)? = StoreKey(object.key) { key.scope } else { "" }
     }
     let candidates = Dictionary(
-      grouping: index.entries(after: revision, through: .max).filter { !unused(after: $0).isEmpty }
+      grouping: index.entries(after: revision, through: .max).filter { !unneededEntries(after: $0).isEmpty }
     ) { scopes[Int($0.object)] }
-    let sizes = candidates.mapValues { Self.bytes(of: $0.flatMap(unused)) }
+    let sizes = candidates.mapValues { Self.totalBytes(of: $0.flatMap(unneededEntries)) }
     // The largest size limit at which the namespaces above it free `excess` bytes in total.
     var (level, total) = (0, 0)
     for (rank, size) in sizes.values.sorted(by: >).enumerated() {
@@ -47,28 +47,28 @@ extension HistoryLog {
       var (left, last) = (sizes[candidate.key] ?? 0, Int64(0))
       for entry in candidate.value {
         guard left > level || entry.revision == last else { break }
-        (left, last) = (left - Self.bytes(of: unused(after: entry)), entry.revision)
+        (left, last) = (left - Self.totalBytes(of: unneededEntries(after: entry)), entry.revision)
         chosen[candidate.key, default: []].append(entry)
       }
     }
   }
 
   /// Returns the gap with which the history begins once an entry has expired.
-  private func horizon(at last: Entry) -> HistoryGap {
-    let gap = manifest.commonGaps.first { $0.hides(last.revision) }
+  private func initialGap(at last: Entry) -> HistoryGap {
+    let gap = manifest.commonGaps.first { $0.containsRevision(last.revision) }
     return HistoryGap(
       cause: .expired, after: 0, through: gap?.through ?? last.revision,
       start: WallTime(milliseconds: 0), end: gap?.end ?? last.time)
   }
 
-  private static func bytes(of entries: [Entry]) -> Int {
+  private static func totalBytes(of entries: [Entry]) -> Int {
     entries.reduce(0) { $0 + Int($1.location.length) }
   }
 
   /// Removes the versions of these objects that had been replaced when they were purged.
-  mutating func purge(_ purges: some Sequence<Purge>) throws(HistoryError) {
+  mutating func purge(_ purges: some Sequence<PurgeRequest>) throws(HistoryError) {
     let purged = purges.filter { $0.revision <= manifest.revision }.flatMap { purge in
-      index.versions(from: index.entry(of: purge.key, at: limit(of: purge))).dropFirst()
+      index.versions(from: index.entry(of: purge.key, at: firstKnownRevision(of: purge))).dropFirst()
     }
     guard !purged.isEmpty else { return }
     index.remove(purged)
@@ -77,8 +77,8 @@ extension HistoryLog {
 
   /// Returns the first revision at which a purged object's state is known. In a gap, it is unknown
   /// which version was the current one.
-  func limit(of purge: Purge) -> Int64 {
-    manifest.commonGaps.first { $0.cause == .missed && $0.hides(purge.revision) }?.through
+  func firstKnownRevision(of purge: PurgeRequest) -> Int64 {
+    manifest.commonGaps.first { $0.cause == .missed && $0.containsRevision(purge.revision) }?.through
       ?? purge.revision
   }
 }

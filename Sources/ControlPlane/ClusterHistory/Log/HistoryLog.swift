@@ -28,7 +28,7 @@ struct HistoryLog {
     onArchive: (FilePath) -> Void
   ) throws(HistoryError) {
     (self.disk, self.key, self.segmentBytes) = (disk, key, segmentBytes)
-    manifest = HistoryManifest(keyName: Hex.digits(key.name))
+    manifest = HistoryManifest(keyName: Hex.zeroPadded(key.name))
     // The previous process may have died before its last manifest was durable.
     try perform([.syncDirectory(nil)])
     guard let text = try contents(of: HistoryManifest.path) else { return }
@@ -36,7 +36,7 @@ struct HistoryLog {
       found.revision <= storeRevision
     else {
       let directory = FilePath("before-\(CRC32C.checksum(text))")
-      let files = try segmentFiles().map(Segment.path) + [HistoryManifest.path]
+      let files = try segmentNumbers().map(Segment.path) + [HistoryManifest.path]
       let moves = files.map {
         DiskOperation.rename($0, to: FilePath("\(directory.text)/\($0.text)"))
       }
@@ -47,12 +47,12 @@ struct HistoryLog {
     }
     (manifest, committed) = (found, found)
     lastNumber = found.segments.map(\.number).max() ?? 0
-    for position in manifest.segments.indices { try load(position) }
+    for position in manifest.segments.indices { try loadSegment(position) }
     index.sort()
     try removeUnusedFiles()
   }
 
-  private mutating func load(_ position: Int) throws(HistoryError) {
+  private mutating func loadSegment(_ position: Int) throws(HistoryError) {
     let segment = manifest.segments[position]
     let file = try contents(of: Segment.path(segment.number)) ?? Bytes()
     var reader = ByteReader(file.prefix(segment.length))
@@ -83,7 +83,7 @@ struct HistoryLog {
     manifest.segments[last].length += length
   }
 
-  func record(_ entry: Entry) throws(HistoryError) -> HistoryRecord {
+  func readRecord(_ entry: Entry) throws(HistoryError) -> HistoryRecord {
     let (location, path) = (entry.location, Segment.path(entry.location.segment))
     var reader: ByteReader
     if let last = manifest.segments.last, last.number == location.segment,
@@ -91,7 +91,7 @@ struct HistoryLog {
     {
       reader = ByteReader(unwritten.bytes.dropFirst(offset))
     } else {
-      reader = try HistoryError.mapping { () throws(DiskError) in
+      reader = try HistoryError.wrappingDiskErrors { () throws(DiskError) in
         ByteReader(
           try disk.read(path, offset: UInt64(location.offset), count: Int(location.length)))
       }
@@ -101,9 +101,9 @@ struct HistoryLog {
   }
 
   /// Returns the value that the store had; empty for a removal.
-  func value(_ entry: Entry) throws(HistoryError) -> Bytes {
+  func readValue(_ entry: Entry) throws(HistoryError) -> Bytes {
     guard entry.operation != .remove else { return Bytes() }
-    let record = try record(entry)
+    let record = try readRecord(entry)
     guard let value = key.open(record.body, context: record.key) else {
       throw .corrupted(Segment.path(entry.location.segment))
     }
@@ -141,18 +141,18 @@ struct HistoryLog {
       if entries.reduce(0, { $0 + Int($1.location.length) }) == segment.length {
         segments.append(segment)
       } else if !entries.isEmpty {
-        segments.append(try copy(entries))
+        segments.append(try copyToNewSegment(entries))
       }
     }
     manifest.segments = segments
   }
 
-  private mutating func copy(_ entries: [Entry]) throws(HistoryError) -> Segment {
+  private mutating func copyToNewSegment(_ entries: [Entry]) throws(HistoryError) -> Segment {
     var segment = try createSegment()
     var buffer = ByteBuffer()
     for entry in entries {
-      index.move(entry.position, to: segment.number, offset: buffer.count)
-      try record(entry).encode(into: &buffer)
+      index.relocateEntry(entry.position, to: segment.number, offset: buffer.count)
+      try readRecord(entry).encode(into: &buffer)
     }
     segment.length = buffer.count
     try perform([.write(Segment.path(segment.number), offset: 0, buffer.take())])
@@ -174,12 +174,12 @@ struct HistoryLog {
   }
 
   private func removeUnusedFiles() throws(HistoryError) {
-    let unused = Set(try segmentFiles()).subtracting(manifest.segments.map(\.number))
+    let unused = Set(try segmentNumbers()).subtracting(manifest.segments.map(\.number))
     try perform(unused.sorted().map { .remove(Segment.path($0)) })
   }
 
-  private func segmentFiles() throws(HistoryError) -> [UInt32] {
-    try HistoryError.mapping { () throws(DiskError) in try disk.list(nil) }
+  private func segmentNumbers() throws(HistoryError) -> [UInt32] {
+    try HistoryError.wrappingDiskErrors { () throws(DiskError) in try disk.list(nil) }
       .compactMap { $0.removingSuffix(Segment.suffix).flatMap { UInt32($0) } }
   }
 
@@ -193,6 +193,6 @@ struct HistoryLog {
   }
 
   private func perform(_ operations: [DiskOperation]) throws(HistoryError) {
-    try HistoryError.mapping { () throws(DiskError) in try disk.perform(operations) }
+    try HistoryError.wrappingDiskErrors { () throws(DiskError) in try disk.perform(operations) }
   }
 }

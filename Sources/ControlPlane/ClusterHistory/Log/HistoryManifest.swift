@@ -81,7 +81,7 @@ struct HistoryManifest: Equatable, Sendable {
     guard bytes.dropFirst(line.count) == Bytes("\n\(CRC32C.checksum(line))\n"),
       let json = try? JSONValue(parsing: line), json["format"] == format,
       let key = json["key"]?.string, let revision = json["revision"]?.int64,
-      let time = json["time"]?.int64, let gaps = HistoryGap.list(json["gaps"])
+      let time = json["time"]?.int64, let gaps = HistoryGap.decodeList(json["gaps"])
     else { return nil }
     let segments = (json["segments"]?.array ?? []).map {
       Segment(
@@ -91,9 +91,9 @@ struct HistoryManifest: Equatable, Sendable {
     var manifest = HistoryManifest(
       keyName: key, revision: revision, time: WallTime(milliseconds: time), gaps: gaps,
       segments: segments)
-    manifest.earlierGaps = HistoryGap.list(json["earlierGaps"]) ?? []
+    manifest.earlierGaps = HistoryGap.decodeList(json["earlierGaps"]) ?? []
     let names = (json["namespaces"]?.array ?? []).compactMap(\.string)
-    for (name, gap) in zip(names, HistoryGap.list(json["horizons"]) ?? []) {
+    for (name, gap) in zip(names, HistoryGap.decodeList(json["horizons"]) ?? []) {
       manifest.horizons[name] = gap
     }
     return manifest

@@ -11,8 +11,8 @@ extension HistoryReader {
   /// Returns the newest changes, newest first. If there are more, `next` is the value of `until`
   /// for the next page.
   func changes() throws -> JSONValue {
-    let (since, until) = (try revision("since") ?? 0, try revision("until") ?? request.revision)
-    let limit = min(max(try number("limit") ?? 100, 1), 10_000)
+    let (since, until) = (try revisionParameter("since") ?? 0, try revisionParameter("until") ?? request.revision)
+    let limit = min(max(try integerParameter("limit") ?? 100, 1), 10_000)
     let (user, includesControllers) = (
       request["user"].map { Bytes($0) }, request["controllers"] != "false"
     )
@@ -31,7 +31,7 @@ extension HistoryReader {
         break
       }
       oldest = entry.revision
-      items.append(try item(entry, of: key))
+      items.append(try changeJSON(entry, of: key))
     }
     return [
       "items": .array(items), "next": next.map(JSONValue.number) ?? .null,
@@ -40,18 +40,18 @@ extension HistoryReader {
     ]
   }
 
-  private func item(_ entry: Entry, of key: ObjectKey) throws -> JSONValue {
-    var json = identity(of: key)
-    attribute(&json, to: entry)
-    let previous = replaced(by: entry)
+  private func changeJSON(_ entry: Entry, of key: ObjectKey) throws -> JSONValue {
+    var json = identityJSON(of: key)
+    addAttribution(&json, to: entry)
+    let previous = versionReplaced(by: entry)
     var (action, fields) = ("updated", [FieldChange]())
     switch (previous?.operation, entry.operation) {
     case (_, .create): action = "created"
     case (nil, .update): action = entry.isObserved ? "created" : "updated"
     case (.terminate, .remove): action = "removed"
     case (.terminate, .terminate), (.some, .update):
-      let (old, new) = (try previous.map(stored) ?? JSONObject(), try stored(entry))
-      fields = FieldChange.all(from: DeclaredContent.of(old), to: DeclaredContent.of(new))
+      let (old, new) = (try previous.map(storedObject) ?? JSONObject(), try storedObject(entry))
+      fields = FieldChange.all(from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
       if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.directory)) {
         action = "finished"
       }
@@ -66,10 +66,10 @@ extension HistoryReader {
   func purgeWarnings(after revision: Int64) -> [String] {
     purges.values.sorted { $0.revision < $1.revision }.compactMap { purge in
       guard purge.revision > revision,
-        let retained = index.entry(of: purge.key, at: log.limit(of: purge)),
+        let retained = index.entry(of: purge.key, at: log.firstKnownRevision(of: purge)),
         isSelected(retained), mayRead(retained), let key = key(of: retained)
       else { return nil }
-      return "\(title(of: key)): \(purge.message)"
+      return "\(displayName(of: key)): \(purge.message)"
     }
   }
 }

@@ -8,7 +8,7 @@ extension HistoryReader {
   /// Returns the selected objects at a point, without their status.
   func objects() throws -> JSONValue {
     guard let kind else { throw APIStatus.badRequest("specify a resource type") }
-    let revision = try knownRevision("at") ?? request.revision
+    let revision = try knownRevisionParameter("at") ?? request.revision
     var entries: [Entry] = []
     if let named {
       guard let entry = version(of: StoreKey.object(named).bytes, at: revision) else {
@@ -17,7 +17,7 @@ extension HistoryReader {
           throw APIStatus(410, "Expired", purge)
         }
         throw APIStatus(
-          404, "NotFound", "\(title(of: named)) did not exist at \(request["at"] ?? "now")")
+          404, "NotFound", "\(displayName(of: named)) did not exist at \(request["at"] ?? "now")")
       }
       entries = [entry]
     } else {
@@ -26,9 +26,9 @@ extension HistoryReader {
         .compactMap { version(of: $0, at: revision) }
     }
     let items = try entries.map { entry -> JSONValue in
-      var json = key(of: entry).map(identity) ?? JSONObject()
-      attribute(&json, to: index.versions(from: entry).first { !isStatusUpdate($0) } ?? entry)
-      json["content"] = .object(try declared(entry))
+      var json = key(of: entry).map(identityJSON) ?? JSONObject()
+      addAttribution(&json, to: index.versions(from: entry).first { !isStatusUpdate($0) } ?? entry)
+      json["content"] = .object(try declaredFields(entry))
       return .object(json)
     }
     var warnings = named == nil ? purgeWarnings(after: revision) : []
@@ -40,8 +40,8 @@ extension HistoryReader {
 
   /// Returns the differences between the states at two points.
   func diff() throws -> JSONValue {
-    guard let from = try knownRevision("from") else { throw APIStatus.badRequest("specify from") }
-    let to = try knownRevision("to") ?? request.revision
+    guard let from = try knownRevisionParameter("from") else { throw APIStatus.badRequest("specify from") }
+    let to = try knownRevisionParameter("to") ?? request.revision
     if named != nil { _ = try namedObject() }
     var changed: [Bytes: ObjectKey] = [:]
     for entry in index.entries(after: min(from, to), through: max(from, to)) where isSelected(entry)
@@ -50,11 +50,11 @@ extension HistoryReader {
     }
     let items = try changed.sorted { $0.key < $1.key }.compactMap { bytes, key -> JSONValue? in
       // The earlier state of a purged object is unknown.
-      if purges[bytes].map(log.limit) ?? 0 > min(from, to) { return nil }
+      if purges[bytes].map(log.firstKnownRevision) ?? 0 > min(from, to) { return nil }
       let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
-      let fields = FieldChange.all(from: try old.map(declared), to: try new.map(declared))
+      let fields = FieldChange.all(from: try old.map(declaredFields), to: try new.map(declaredFields))
       guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
-      var json = identity(of: key)
+      var json = identityJSON(of: key)
       json["action"] = old == nil ? "created" : new == nil ? "deleted" : "updated"
       json["fields"] = .array(fields.map { $0.json(of: key.kind) })
       return .object(json)
@@ -66,18 +66,18 @@ extension HistoryReader {
   }
 
   /// Returns each field of the named object with the last change that set it.
-  func blame() throws -> JSONValue {
+  func lastChangePerField() throws -> JSONValue {
     let (key, last) = try namedObject()
     guard last.operation != .remove else {
-      throw APIStatus(404, "NotFound", "\(title(of: key)) was deleted; see its history instead")
+      throw APIStatus(404, "NotFound", "\(displayName(of: key)) was deleted; see its history instead")
     }
-    func leaves(_ entry: Entry) throws -> [FieldChange] {
-      FieldChange.all(from: nil, to: try declared(entry))
+    func leafFields(_ entry: Entry) throws -> [FieldChange] {
+      FieldChange.all(from: nil, to: try declaredFields(entry))
     }
-    let fields = try leaves(last)
+    let fields = try leafFields(last)
     var (unresolved, authors, entry) = (Set(fields), [FieldChange: Entry](), last)
-    while !unresolved.isEmpty, let previous = replaced(by: entry) {
-      for field in unresolved.subtracting(try leaves(previous)) {
+    while !unresolved.isEmpty, let previous = versionReplaced(by: entry) {
+      for field in unresolved.subtracting(try leafFields(previous)) {
         authors[field] = entry
         unresolved.remove(field)
       }
@@ -88,7 +88,7 @@ extension HistoryReader {
       (json["path"], json["value"]) = (.string(field.path), field.json(of: key.kind)["to"])
       // The oldest version that is left did not necessarily set its fields.
       if let author = authors[field] ?? (entry.operation == .create ? entry : nil) {
-        attribute(&json, to: author)
+        addAttribution(&json, to: author)
       }
       return .object(json)
     }

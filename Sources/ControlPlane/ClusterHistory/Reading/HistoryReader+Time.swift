@@ -3,20 +3,20 @@ import Base
 
 /// Reads the parameters that name a point in the history.
 extension HistoryReader {
-  func number(_ parameter: String) throws -> Int64? {
+  func integerParameter(_ parameter: String) throws -> Int64? {
     guard let text = request[parameter] else { return nil }
     guard let number = Int64(text), number >= 0 else {
-      throw APIStatus.badRequest("\(parameter): expected a number, not \(GoText.quoted(text))")
+      throw APIStatus.badRequest("\(parameter): expected a number, not \(GoStringFormatting.quoted(text))")
     }
     return number
   }
 
   /// Returns the revision that was current at a point. In a gap, it is the one before the gap.
-  func revision(_ parameter: String) throws -> Int64? { try point(parameter)?.revision }
+  func revisionParameter(_ parameter: String) throws -> Int64? { try resolveRevisionAndGap(parameter)?.revision }
 
   /// Returns the revision of a point. Throws 410 if the state at that point is unknown.
-  func knownRevision(_ parameter: String) throws -> Int64? {
-    guard let (revision, gap) = try point(parameter) else { return nil }
+  func knownRevisionParameter(_ parameter: String) throws -> Int64? {
+    guard let (revision, gap) = try resolveRevisionAndGap(parameter) else { return nil }
     guard let gap else { return revision }
     throw APIStatus(
       410, "Expired", "the history has a gap at \(request[parameter] ?? ""): \(gap.message)")
@@ -26,7 +26,7 @@ extension HistoryReader {
     gaps.filter { $0.through > start && $0.after < end }
   }
 
-  private func point(_ parameter: String) throws -> (revision: Int64, gap: HistoryGap?)? {
+  private func resolveRevisionAndGap(_ parameter: String) throws -> (revision: Int64, gap: HistoryGap?)? {
     guard let text = request[parameter] else { return nil }
     if let revision = Int64(text), revision >= 0 {
       guard revision <= request.revision else {
@@ -34,17 +34,17 @@ extension HistoryReader {
           "\(parameter): revision \(revision) does not exist yet; the latest is \(request.revision)"
         )
       }
-      return (revision, gaps.first { $0.hides(revision) })
+      return (revision, gaps.first { $0.containsRevision(revision) })
     }
-    let time = try time(text, of: parameter)
+    let time = try parseTime(text, of: parameter)
     if let gap = gaps.first(where: { ($0.after == 0 || $0.start < time) && time < $0.end }) {
       return (gap.after, gap)
     }
     let revision = max(index.revision(at: time), gaps.last { $0.end <= time }?.through ?? 0)
-    return (min(revision, request.revision), gaps.first { $0.hides(revision) })
+    return (min(revision, request.revision), gaps.first { $0.containsRevision(revision) })
   }
 
-  private func time(_ text: String, of parameter: String) throws -> WallTime {
+  private func parseTime(_ text: String, of parameter: String) throws -> WallTime {
     if text == "now" { return WallTime(milliseconds: .max) }
     if let age = Duration(textWithDays: text), age >= .zero {
       return WallTime(milliseconds: now.milliseconds - age.milliseconds)
@@ -52,7 +52,7 @@ extension HistoryReader {
     guard let time = WallTime(rfc3339: text) else {
       throw APIStatus.badRequest(
         "\(parameter): expected a duration such as 90m or 2d, a time such as \(now.rfc3339), "
-          + "or a revision, not \(GoText.quoted(text))")
+          + "or a revision, not \(GoStringFormatting.quoted(text))")
     }
     // The client's clock may be a little ahead.
     guard time.milliseconds <= now.milliseconds + 60_000 else {

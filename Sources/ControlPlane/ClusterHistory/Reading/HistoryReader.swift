@@ -13,7 +13,7 @@ final class HistoryReader {
 
   let request: HistoryRequest
   let log: HistoryLog
-  let purges: [Bytes: Purge]
+  let purges: [Bytes: PurgeRequest]
   let now: WallTime
   /// The parameters `resource` and `namespace`; nil selects all.
   let kind: Kind?
@@ -27,7 +27,7 @@ final class HistoryReader {
   /// A response is built in memory, so a request that needs more is rejected.
   private static let responseBytesMax = 64 << 20
 
-  init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: Purge], now: WallTime) throws
+  init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: PurgeRequest], now: WallTime) throws
   {
     (self.request, self.log, self.purges, self.now) = (request, log, purges, now)
     let kind = try request["resource"].map { try Self.kind(named: $0, request, log.index) }
@@ -41,9 +41,9 @@ final class HistoryReader {
       throw APIStatus.badRequest("a name or namespace must not contain a slash")
     }
     if let named {
-      try request.check(Self.access("get", named))
+      try request.requirePermission(Self.accessAttributes("get", named))
     } else if let kind, namespace != nil || !kind.isNamespaced || request.route == .objects {
-      try request.check(AccessAttributes("list", kind, in: namespace))
+      try request.requirePermission(AccessAttributes("list", kind, in: namespace))
     }
   }
 
@@ -63,7 +63,7 @@ final class HistoryReader {
     {
       return key.kind
     }
-    throw APIStatus.badRequest("the server doesn't have a resource type \(GoText.quoted(text))")
+    throw APIStatus.badRequest("the server doesn't have a resource type \(GoStringFormatting.quoted(text))")
   }
 
   var index: HistoryIndex { log.index }
@@ -108,7 +108,7 @@ final class HistoryReader {
   private func firstReadableRevision(_ key: ObjectKey) -> Int64 {
     let verb = key.name.isEmpty ? "list" : "get"
     if request.allows(AccessAttributes(verb, key.kind, in: nil, name: key.name)) { return 0 }
-    guard request.allows(Self.access(verb, key)) else { return .max }
+    guard request.allows(Self.accessAttributes(verb, key)) else { return .max }
     guard let namespace = request.view[ObjectKey(.namespace, name: key.scope)] else { return .max }
     // A restored backup can bring a namespace back after its name was used for another one.
     let versions = index.versions(from: index.entry(of: namespace.keyBytes))
@@ -120,14 +120,14 @@ final class HistoryReader {
       : namespace.createRevision
   }
 
-  private static func access(_ verb: String, _ key: ObjectKey) -> AccessAttributes {
+  private static func accessAttributes(_ verb: String, _ key: ObjectKey) -> AccessAttributes {
     AccessAttributes(verb, key.kind, in: key.scope, name: key.name)
   }
 
   /// Purging hides what a user did, so it has its own verb.
   func keyToPurge() throws -> Bytes {
     let (key, last) = try namedObject()
-    try request.check(AccessAttributes("purge", key.kind, in: nil, name: key.name))
+    try request.requirePermission(AccessAttributes("purge", key.kind, in: nil, name: key.name))
     return index.key(of: last)
   }
 
@@ -137,7 +137,7 @@ final class HistoryReader {
     let reason =
       request.view[named] == nil
       ? "" : ", because a controller manages it; see the history of its owner"
-    throw APIStatus(404, "NotFound", "\(title(of: named)) has no history\(reason)")
+    throw APIStatus(404, "NotFound", "\(displayName(of: named)) has no history\(reason)")
   }
 
   // MARK: - Versions
@@ -147,7 +147,7 @@ final class HistoryReader {
   }
 
   /// Returns the version that a change replaced, if the history has it.
-  func replaced(by entry: Entry) -> Entry? {
+  func versionReplaced(by entry: Entry) -> Entry? {
     guard entry.operation != .create, let previous = index.previous(entry) else { return nil }
     return previous.operation != .remove && mayRead(previous) ? previous : nil
   }
@@ -164,33 +164,33 @@ final class HistoryReader {
   }
 
   /// Returns the object as it was stored; empty for a removal.
-  func stored(_ entry: Entry) throws -> JSONObject {
+  func storedObject(_ entry: Entry) throws -> JSONObject {
     bytesRead += Int(entry.location.length)
     guard bytesRead <= Self.responseBytesMax || named != nil else {
       throw APIStatus.badRequest(
         "the request covers more than \(Self.responseBytesMax >> 20) MiB of objects; "
           + "select a namespace, a resource type or a shorter time")
     }
-    return DeclaredContent.object(in: try log.value(entry))
+    return DeclaredContent.object(in: try log.readValue(entry))
   }
 
-  func declared(_ entry: Entry) throws -> JSONObject { DeclaredContent.of(try stored(entry)) }
+  func declaredFields(_ entry: Entry) throws -> JSONObject { DeclaredContent.declaredFields(try storedObject(entry)) }
 
   // MARK: - Output
 
   /// Returns a name as kubectl accepts it, such as `deployment.apps/web`.
-  func reference(to key: ObjectKey) -> String {
+  func kubectlName(to key: ObjectKey) -> String {
     let kind = key.kind.isCustom ? request.view.types[key.kind]?.storageKind : key.kind
     return "\(kind?.printedName ?? key.kind.qualifiedPlural)/\(key.name)"
   }
 
-  func title(of key: ObjectKey) -> String {
-    reference(to: key) + (key.namespace.isEmpty ? "" : " in the namespace \(key.namespace)")
+  func displayName(of key: ObjectKey) -> String {
+    kubectlName(to: key) + (key.namespace.isEmpty ? "" : " in the namespace \(key.namespace)")
   }
 
-  func identity(of key: ObjectKey) -> JSONObject {
+  func identityJSON(of key: ObjectKey) -> JSONObject {
     var json = JSONObject()
-    json["object"] = .string(reference(to: key))
+    json["object"] = .string(kubectlName(to: key))
     json["resource"] = .string(key.kind.qualifiedPlural)
     json["namespace"] = .string(key.namespace)
     json["name"] = .string(key.name)
@@ -198,12 +198,12 @@ final class HistoryReader {
   }
 
   /// Adds when and by whom a change was made. The user is empty if it is unknown.
-  func attribute(_ json: inout JSONObject, to entry: Entry) {
+  func addAttribution(_ json: inout JSONObject, to entry: Entry) {
     let origin = index.origin(of: entry)
     json["revision"] = .number(entry.revision)
     json["time"] = .string(entry.time.rfc3339Micro)
     json["user"] = .string(origin.user.text)
-    json["client"] = .string(UndoTag.displayed(origin.client))
+    json["client"] = .string(UndoTag.displayName(origin.client))
     json["isController"] = .bool(origin.isController)
     json["storeUser"] = .string(origin.storeUser.text)
   }

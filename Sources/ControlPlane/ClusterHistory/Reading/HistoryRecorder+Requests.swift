@@ -41,7 +41,7 @@ extension HistoryRecorder {
       } catch let status as APIStatus {
         effects.append(.respond(next.id, status.response))
       } catch {
-        fail("\(error)")
+        handleFailure("\(error)")
         effects.append(.respond(next.id, HistoryRequest.unavailable("\(error)").response))
       }
     }
@@ -75,15 +75,15 @@ extension HistoryRecorder {
     case .changes: return APIResponse(json: try reader.changes())
     case .objects: return APIResponse(json: try reader.objects())
     case .diff: return APIResponse(json: try reader.diff())
-    case .blame: return APIResponse(json: try reader.blame())
+    case .blame: return APIResponse(json: try reader.lastChangePerField())
     case .undo: return APIResponse(json: try UndoPlanner(reader).plan.json)
     case .purge:
-      let request = Purge.request(for: try reader.keyToPurge(), by: next.request.user, at: now.wall)
-      next.stage = .storingPurge(call(.txn(request)))
+      let request = PurgeRequest.request(for: try reader.keyToPurge(), by: next.request.user, at: now.wall)
+      next.stage = .storingPurge(callStore(.txn(request)))
       return nil
     case .records:
-      let page = try log.page(
-        after: try reader.number("after") ?? 0, through: try reader.number("through") ?? 0,
+      let page = try log.backfillPage(
+        after: try reader.integerParameter("after") ?? 0, through: try reader.integerParameter("through") ?? 0,
         bytes: settings.segmentBytes)
       return APIResponse(.ok, ["content-type": "application/octet-stream"], body: page.encoded)
     }

@@ -4,7 +4,7 @@ import JSON
 import Objects
 
 /// The attempts to fill gaps from other API servers. Each gap is requested from each peer in turn.
-struct Backfill {
+struct HistoryBackfill {
   fileprivate struct Attempt {
     let gap: HistoryGap
     let peer: Int
@@ -43,7 +43,7 @@ struct BackfillPage {
   static func decoded(_ bytes: Bytes) -> BackfillPage? {
     var reader = ByteReader(bytes)
     guard let header = try? JSONValue(parsing: reader.readPrefixed()),
-      let key = header["key"]?.string, let gaps = HistoryGap.list(header["gaps"]),
+      let key = header["key"]?.string, let gaps = HistoryGap.decodeList(header["gaps"]),
       let through = header["through"]?.int64
     else { return nil }
     return BackfillPage(
@@ -64,11 +64,11 @@ struct BackfillPage {
 
 extension HistoryLog {
   /// Returns about `bytes` of the records in a range. A revision is never split.
-  func page(after: Int64, through end: Int64, bytes: Int) throws(HistoryError) -> BackfillPage {
+  func backfillPage(after: Int64, through end: Int64, bytes: Int) throws(HistoryError) -> BackfillPage {
     var (buffer, through) = (ByteBuffer(), min(end, manifest.revision))
     for entry in index.entries(after: after, through: end) {
       guard entry.revision <= through else { break }
-      try record(entry).encode(into: &buffer)
+      try readRecord(entry).encode(into: &buffer)
       if buffer.count >= bytes { through = entry.revision }
     }
     return BackfillPage(
@@ -82,12 +82,12 @@ extension HistoryRecorder {
     backfill.queue.removeAll { !gaps.contains(where: $0.gap.hasRange) }
     if backfill.queue.isEmpty, backfill.due ?? now.instant <= now.instant {
       backfill.queue = gaps.filter { $0.cause == .missed }.flatMap { gap in
-        (0..<settings.peerCount).map { Backfill.Attempt(gap: gap, peer: $0) }
+        (0..<settings.peerCount).map { HistoryBackfill.Attempt(gap: gap, peer: $0) }
       }
       backfill.due = now.instant + backfill.delay
       backfill.delay = min(backfill.delay * 2, .seconds(600))
     }
-    if let attempt = backfill.queue.popLast() { fetch(attempt, after: attempt.gap.after) }
+    if let attempt = backfill.queue.popLast() { fetchPage(attempt, after: attempt.gap.after) }
   }
 
   /// Appends a page. Recording pauses until the last one, because part of a gap must not be
@@ -104,17 +104,17 @@ extension HistoryRecorder {
       attempt.remaining ?? remaining == remaining,
       page.through == attempt.gap.through || !page.records.isEmpty
     else {
-      if attempt.remaining != nil { close() }
+      if attempt.remaining != nil { closeLog() }
       return
     }
     stopWatch()
     (phase, attempt.remaining) = (.copying, remaining)
     var reader = ByteReader(page.records)
     while !reader.isAtEnd {
-      guard let record = HistoryRecord.read(from: &reader) else { return close() }
+      guard let record = HistoryRecord.read(from: &reader) else { return closeLog() }
       try log?.append(record)
     }
-    guard page.through >= attempt.gap.through else { return fetch(attempt, after: page.through) }
+    guard page.through >= attempt.gap.through else { return fetchPage(attempt, after: page.through) }
     log?.manifest.gaps.replaceSubrange(position...position, with: remaining)
     log?.index.sort()
     try log?.compact()
@@ -124,7 +124,7 @@ extension HistoryRecorder {
     startWatch()
   }
 
-  private mutating func fetch(_ attempt: Backfill.Attempt, after revision: Int64) {
+  private mutating func fetchPage(_ attempt: HistoryBackfill.Attempt, after revision: Int64) {
     backfill.current = attempt
     let target = "\(HistoryRequest.root)/records?after=\(revision)&through=\(attempt.gap.through)"
     effects.append(.fetch(peer: attempt.peer, target: target))

@@ -45,9 +45,9 @@ enum DeclaredContent {
   }
 
   /// Returns the object without its status and the metadata that every write changes.
-  static func of(_ object: JSONObject) -> JSONObject {
+  static func declaredFields(_ object: JSONObject) -> JSONObject {
     var declared = object.without("status")
-    declared.edit("metadata") { metadata in
+    declared.editMember("metadata") { metadata in
       metadata.removeAll { systemFields.contains($0.name) }
       guard var annotations = metadata["annotations"]?.object else { return }
       annotations.removeAll { statusAnnotations.contains($0.name) }

@@ -18,7 +18,7 @@ struct HistoryDigest {
 
   init(text: Int, _ object: JSONObject, in collection: Bytes) {
     var hasher = Hasher()
-    hasher.combine(DeclaredContent.of(object))
+    hasher.combine(DeclaredContent.declaredFields(object))
     hasher.combine(DeclaredContent.isFinished(object, in: collection))
     (self.text, content) = (text, hasher.finalize())
     var statusHasher = Hasher()
@@ -28,12 +28,12 @@ struct HistoryDigest {
 
   /// Hashes a stored value without its managed fields, and without its status unless it has pods.
   /// The status of a custom resource without that subresource still changes its generation.
-  static func text(of value: Bytes, in collection: Bytes) -> Int {
+  static func contentHash(of value: Bytes, in collection: Bytes) -> Int {
     let (bytes, needsStatus) = (value.array, DeclaredContent.hasPods(collection))
     var hasher = Hasher()
     var (offset, hashed, depth, isInMetadata) = (0, 0, 0, false)
     var skippedDepth: Int?
-    func follows(_ name: Bytes) -> Bool {
+    func isPrecededBy(_ name: Bytes) -> Bool {
       value.prefix(offset + 1).dropFirst(max(0, offset + 1 - name.count)) == name
         && bytes[max(0, offset - name.count)] != UInt8(ascii: "\\")
     }
@@ -45,9 +45,9 @@ struct HistoryDigest {
           offset += bytes[offset] == UInt8(ascii: "\\") ? 2 : 1
         }
       case UInt8(ascii: "{"), UInt8(ascii: "["):
-        if depth == 1 { isInMetadata = follows(metadata) }
-        if depth == 1 && !needsStatus && follows(status)
-          || depth == 2 && isInMetadata && follows(managedFields)
+        if depth == 1 { isInMetadata = isPrecededBy(metadata) }
+        if depth == 1 && !needsStatus && isPrecededBy(status)
+          || depth == 2 && isInMetadata && isPrecededBy(managedFields)
         {
           hasher.combine(value[hashed..<offset])
           skippedDepth = depth

@@ -20,7 +20,7 @@ extension HistoryLog {
   }
 
   /// Records how one page of a list differs from the last known state.
-  mutating func observe(_ page: [KeyValue], at revision: Int64, now: WallTime) throws(HistoryError)
+  mutating func recordListPage(_ page: [KeyValue], at revision: Int64, now: WallTime) throws(HistoryError)
   {
     for stored in page {
       let change = HistoryRecord(
@@ -65,10 +65,10 @@ extension HistoryLog {
     var digest: HistoryDigest?
     if change.operation == .update {
       let (text, cached) = (
-        HistoryDigest.text(of: value, in: collection), known.flatMap { index[digestOf: $0] }
+        HistoryDigest.contentHash(of: value, in: collection), known.flatMap { index[digestOf: $0] }
       )
       // An undo restores the field managers in a separate write, which the next undo needs.
-      let isByUndo = UndoTag.of(WriteOrigin(decoding: change.origin).client) != nil
+      let isByUndo = UndoTag.parse(WriteOrigin(decoding: change.origin).client) != nil
       if cached?.text == text, !isByUndo { return }
       let object = DeclaredContent.object(in: value)
       digest = HistoryDigest(text: text, object, in: collection)
@@ -76,7 +76,7 @@ extension HistoryLog {
         let before =
           if let cached { cached } else {
             HistoryDigest(
-              text: 0, DeclaredContent.object(in: try self.value(known)), in: collection)
+              text: 0, DeclaredContent.object(in: try self.readValue(known)), in: collection)
           }
         if before.content == digest?.content {
           guard known.operation.leavesActive,

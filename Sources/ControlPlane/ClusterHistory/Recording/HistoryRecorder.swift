@@ -47,12 +47,12 @@ public struct HistoryRecorder {
   private static let retryDelays = Backoff(first: .milliseconds(200), longest: .seconds(10))
 
   let settings: HistorySettings
-  var shared: SharedKeys
+  var shared: SharedHistoryKeys
   var log: HistoryLog?
   var phase: Phase
-  var backfill = Backfill()
+  var backfill = HistoryBackfill()
   var waiting: [WaitingRequest] = []
-  var now: Moment
+  var now: ClockReading
   var random: PRNG
   var effects: [Effect] = []
   /// The reason why recording has stopped, after a failure.
@@ -69,11 +69,11 @@ public struct HistoryRecorder {
 
   /// `secret` becomes the encryption key if the store has none yet.
   public init(
-    _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64, at start: Moment,
+    _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64, at start: ClockReading,
     makeKey: @escaping (Bytes) -> (any EncryptionKey)?
   ) {
     (self.settings, self.disk, self.makeKey, now) = (settings, disk, makeKey, start)
-    (shared, random) = (SharedKeys(secret: secret), PRNG(seed: entropy))
+    (shared, random) = (SharedHistoryKeys(secret: secret), PRNG(seed: entropy))
     (progressDue, expiryDue) = (start.instant, start.instant)
     phase = .closed(until: start.instant)
     performInformerAction(shared.informer.startListing())
@@ -89,13 +89,13 @@ public struct HistoryRecorder {
   }
 
   /// Handles the events, and commits what they changed.
-  public mutating func step(_ events: [Event], at moment: Moment) -> [Effect] {
+  public mutating func step(_ events: [Event], at moment: ClockReading) -> [Effect] {
     now = moment
     for event in events {
-      do { try handle(event) } catch { fail("\(error)") }
+      do { try handle(event) } catch { handleFailure("\(error)") }
     }
     if let next = shared.informer.dueAction(now: now.instant) { performInformerAction(next) }
-    do { try advance() } catch { fail("\(error)") }
+    do { try runDueWork() } catch { handleFailure("\(error)") }
     respondToRequests()
     return exchange(&effects, with: [])
   }
@@ -105,7 +105,7 @@ public struct HistoryRecorder {
     case (.store(.delivered(let id, let delivery)), .following(let watch)) where id == watch:
       try record(delivery)
     case (.store(.completed(let id, let result)), .opening(let call)) where id == call:
-      try open(result)
+      try openLog(result)
     case (.store(.completed(let id, let result)), .listing(let call, let revision))
     where id == call:
       try continueList(at: revision, result)
@@ -119,9 +119,9 @@ public struct HistoryRecorder {
     }
   }
 
-  private mutating func advance() throws(HistoryError) {
+  private mutating func runDueWork() throws(HistoryError) {
     if case .closed(let until) = phase, until <= now.instant, shared.isSecretStored {
-      phase = .opening(call(.range(RangeRequest(key: SharedKeys.secretKey, countOnly: true))))
+      phase = .opening(callStore(.range(RangeRequest(key: SharedHistoryKeys.secretKey, countOnly: true))))
     }
     guard case .following(let watch) = phase else { return }
     let reached = log?.manifest.revision ?? 0
@@ -129,7 +129,7 @@ public struct HistoryRecorder {
       try log?.purge(shared.purges.values)
       if shared.unappliedRevision <= reached { shared.unappliedRevision = 0 }
     }
-    try expire()
+    try expireOldRecords()
     try log?.commit()
     let isBehind = waiting.contains { $0.revision > reached } || shared.unappliedRevision > 0
     if isBehind || progressDue <= now.instant {
@@ -139,37 +139,37 @@ public struct HistoryRecorder {
     startBackfill()
   }
 
-  private mutating func expire() throws(HistoryError) {
+  private mutating func expireOldRecords() throws(HistoryError) {
     // The current versions alone can exceed the limit.
     let isFull = bytesUsed > max(settings.bytesMax, bytesAfterExpiry / 8 * 9)
     guard isFull || expiryDue <= now.instant else { return }
     let oldest = WallTime(milliseconds: now.wall.milliseconds - settings.retention.milliseconds)
     let bytesMax = isFull ? settings.bytesMax / 8 * 7 : .max
-    try log?.expire(through: oldest, bytesMax: bytesMax)
+    try log?.expireChanges(through: oldest, bytesMax: bytesMax)
     bytesAfterExpiry = bytesUsed
     expiryDue = now.instant + min(settings.retention / 10, .seconds(3600))
   }
 
   // MARK: - Watching the store
 
-  private mutating func open(_ result: StoreResult) throws(HistoryError) {
+  private mutating func openLog(_ result: StoreResult) throws(HistoryError) {
     guard case .range(let response) = result, let revision = response.header?.revision else {
-      return fail(result.failureReason)
+      return handleFailure(result.failureReason)
     }
     guard let key = makeKey(shared.secret) else {
-      return fail("the store key \(SharedKeys.secretKey) does not contain an encryption key")
+      return handleFailure("the store key \(SharedHistoryKeys.secretKey) does not contain an encryption key")
     }
     log = try HistoryLog(
       on: disk, key: key, storeRevision: revision, segmentBytes: settings.segmentBytes
     ) {
-      warn(
+      logWarning(
         "starting a new history: the old one is unreadable or of another store", "moved", $0.text)
     }
     try log?.compact()
     shared.reapplyPurges()
     guard log?.isCorrupted == true else { return startWatch() }
-    warn("a file of the history is corrupted", "revision", "\(revision)")
-    list(at: revision, from: DeclaredContent.registry)
+    logWarning("a file of the history is corrupted", "revision", "\(revision)")
+    requestListPage(at: revision, from: DeclaredContent.registry)
   }
 
   mutating func startWatch() {
@@ -186,7 +186,7 @@ public struct HistoryRecorder {
     if case .following(let watch) = phase { effects.append(.store(.cancelWatch(watch))) }
   }
 
-  private mutating func record(_ delivery: StoreDelivery) throws(HistoryError) {
+  private mutating func record(_ delivery: StoreWatchDelivery) throws(HistoryError) {
     switch delivery {
     case .events(let revision, let events):
       for event in events { try log?.record(event, now: now.wall) }
@@ -199,31 +199,31 @@ public struct HistoryRecorder {
       }
       if failure != nil { try log?.commit() }
       (failure, failureCount) = (nil, 0)
-    case .compacted(let oldest): list(at: oldest, from: DeclaredContent.registry)
-    case .ended(let status): fail(StoreResult.rejected(status).failureReason)
+    case .compacted(let oldest): requestListPage(at: oldest, from: DeclaredContent.registry)
+    case .ended(let status): handleFailure(StoreResult.rejected(status).failureReason)
     }
   }
 
-  private mutating func list(at revision: Int64, from key: Bytes) {
+  private mutating func requestListPage(at revision: Int64, from key: Bytes) {
     var request = RangeRequest(prefix: DeclaredContent.registry)
     (request.key, request.revision, request.limit) = (key, revision, Informer.pageKeysMax)
-    phase = .listing(call(.range(request)), revision: revision)
+    phase = .listing(callStore(.range(request)), revision: revision)
   }
 
   private mutating func continueList(
     at requested: Int64, _ result: StoreResult
   ) throws(HistoryError) {
-    guard case .range(let page) = result else { return fail(result.failureReason) }
+    guard case .range(let page) = result else { return handleFailure(result.failureReason) }
     let revision = requested > 0 ? requested : page.header?.revision ?? 0
-    try log?.observe(page.kvs, at: revision, now: now.wall)
+    try log?.recordListPage(page.kvs, at: revision, now: now.wall)
     listedKeys.formUnion(page.kvs.map { Bytes($0.key.array) })
     if page.more, let last = page.kvs.last {
-      return list(at: revision, from: Bytes(last.key.array + [0]))
+      return requestListPage(at: revision, from: Bytes(last.key.array + [0]))
     }
     let keys = exchange(&listedKeys, with: [])
     try log?.finishList(of: keys, at: revision, now: now.wall)
     if let gap = log?.manifest.gaps.last, gap.after > 0 {
-      warn("the history has a gap", "reason", gap.message)
+      logWarning("the history has a gap", "reason", gap.message)
     }
     backfill.restart()
     startWatch()
@@ -232,18 +232,18 @@ public struct HistoryRecorder {
   // MARK: - Effects
 
   /// Drops uncommitted records. The store sends them again after the log is reopened.
-  mutating func fail(_ reason: String) {
-    if reason != failure { warn("cannot record the history; retrying", "reason", reason) }
+  mutating func handleFailure(_ reason: String) {
+    if reason != failure { logWarning("cannot record the history; retrying", "reason", reason) }
     (failure, failureCount) = (reason, failureCount + 1)
-    close(for: Self.retryDelays.delay(afterFailures: failureCount, random: &random))
+    closeLog(for: Self.retryDelays.delay(afterFailures: failureCount, random: &random))
   }
 
-  mutating func close(for delay: Duration = .zero) {
+  mutating func closeLog(for delay: Duration = .zero) {
     stopWatch()
     (log, listedKeys, phase) = (nil, [], .closed(until: now.instant + delay))
   }
 
-  mutating func call(_ call: StoreCall) -> StoreCallID {
+  mutating func callStore(_ call: StoreCall) -> StoreCallID {
     let id = StoreCallID(nextNumber())
     effects.append(.store(.call(id, call)))
     return id
@@ -254,7 +254,7 @@ public struct HistoryRecorder {
     return number
   }
 
-  private mutating func warn(_ text: String, _ name: String, _ value: String) {
+  private mutating func logWarning(_ text: String, _ name: String, _ value: String) {
     effects.append(.log(LogMessage(isWarning: true, text: text, fields: [[name, value]])))
   }
 }

@@ -3,7 +3,7 @@ import EtcdAPI
 
 /// A request to erase an object's earlier versions. It stays in the store, so that a stopped API
 /// server erases them when it starts.
-struct Purge: Sendable {
+struct PurgeRequest: Sendable {
   /// The object's key.
   let key: Bytes
   let revision: Int64

@@ -3,13 +3,13 @@ import EtcdAPI
 import Informers
 
 /// The store's keys under `/history/`, which all API servers share.
-struct SharedKeys {
+struct SharedHistoryKeys {
   static let secretKey: Bytes = "/history/key"
 
   var informer = Informer("/history/")
   var secret: Bytes
   fileprivate(set) var isSecretStored = false
-  private(set) var purges: [Bytes: Purge] = [:]
+  private(set) var purges: [Bytes: PurgeRequest] = [:]
   /// The revision of the last purge that may not have been applied; 0 if there is none.
   var unappliedRevision: Int64 = 0
   fileprivate var listCall: StoreCallID?
@@ -19,7 +19,7 @@ struct SharedKeys {
 
   mutating func reapplyPurges() { unappliedRevision = purges.values.map(\.revision).max() ?? 0 }
 
-  fileprivate mutating func add(_ purge: Purge) {
+  fileprivate mutating func add(_ purge: PurgeRequest) {
     purges[purge.key] = purge
     unappliedRevision = max(unappliedRevision, purge.revision)
   }
@@ -37,45 +37,45 @@ extension HistoryRecorder {
       // The informer lists again after a delay, and that repeats the creation.
       if let watch = shared.informer.watch { effects.append(.store(.cancelWatch(watch))) }
       _ = shared.informer.handle(.ended(.stopped), now: now.instant, random: &random)
-      fail(result.failureReason)
+      handleFailure(result.failureReason)
     case .delivered, .completed: break
     }
   }
 
   mutating func performInformerAction(_ next: Informer.Action) {
     switch next {
-    case .list(let request): shared.listCall = call(.range(request))
+    case .list(let request): shared.listCall = callStore(.range(request))
     case .listed(let found):
       let watch = StoreWatchID(nextNumber())
       effects.append(.store(.watch(watch, shared.informer.startWatch(watch))))
-      for stored in found { read(stored) }
-      if !found.contains(where: { $0.key == SharedKeys.secretKey }) { storeSecret() }
+      for stored in found { applySharedKey(stored) }
+      if !found.contains(where: { $0.key == SharedHistoryKeys.secretKey }) { storeSecret() }
     case .changed(let changes):
       for change in changes {
         if let stored = change.value {
-          read(stored)
-        } else if change.key == SharedKeys.secretKey {
+          applySharedKey(stored)
+        } else if change.key == SharedHistoryKeys.secretKey {
           storeSecret()
         }
       }
     case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
-    case .pause(let status): fail((status.map(StoreResult.rejected) ?? .unknown).failureReason)
+    case .pause(let status): handleFailure((status.map(StoreResult.rejected) ?? .unknown).failureReason)
     }
   }
 
-  private mutating func read(_ stored: KeyValue) {
-    if let purge = Purge(stored) { shared.add(purge) }
-    guard stored.key == SharedKeys.secretKey else { return }
-    if stored.value != shared.secret || !shared.isSecretStored { close() }
+  private mutating func applySharedKey(_ stored: KeyValue) {
+    if let purge = PurgeRequest(stored) { shared.add(purge) }
+    guard stored.key == SharedHistoryKeys.secretKey else { return }
+    if stored.value != shared.secret || !shared.isSecretStored { closeLog() }
     (shared.secret, shared.isSecretStored) = (Bytes(stored.value.array), true)
   }
 
   /// Stores the key unless another API server already has. This also restores a deleted key.
   private mutating func storeSecret() {
-    let key = SharedKeys.secretKey
+    let key = SharedHistoryKeys.secretKey
     let request = TxnRequest(
       compare: [Compare(target: .create, key: key, targetUnion: .createRevision(0))],
       success: [RequestOp(request: .put(PutRequest(key: key, value: shared.secret)))])
-    shared.creationCall = call(.txn(request))
+    shared.creationCall = callStore(.txn(request))
   }
 }

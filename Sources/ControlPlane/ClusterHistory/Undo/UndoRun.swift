@@ -71,7 +71,7 @@ public struct UndoRun: Sendable {
     switch (event, queue.popFirst()) {
     case (.planned(let next), _):
       plan = next
-      return decide(now: now)
+      return nextEffect(now: now)
     case (.written, let step?):
       allowed[Request(path: step.path, action: step.action), default: 0] -= 1
       (hasWritten, attempts, deadline) = (true, 0, now + options.timeout)
@@ -95,7 +95,7 @@ public struct UndoRun: Sendable {
     status.map { $0 >= 500 || $0 == 409 || $0 == 429 } ?? true
   }
 
-  private mutating func decide(now: Instant) -> Effect {
+  private mutating func nextEffect(now: Instant) -> Effect {
     let steps = plan.steps.filter {
       let extra = $0.changesOnlyOwners ? Self.ownerUpdatesMax : 0
       return allowed[Request(path: $0.path, action: $0.action), default: 0] + extra > 0

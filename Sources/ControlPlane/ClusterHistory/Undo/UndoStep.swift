@@ -65,10 +65,10 @@ extension UndoStep {
     guard let action = json["action"]?.string.flatMap(Action.init), let request = json["request"],
       let path = request["path"]?.string, let body = request["body"]
     else { return nil }
-    func text(_ name: String) -> String { json[name]?.string ?? "" }
+    func stringField(_ name: String) -> String { json[name]?.string ?? "" }
     self.init(
       action: action, path: path, body: body, managedFields: request["managedFields"],
-      reference: text("object"), resource: text("resource"), namespace: text("namespace"),
-      name: text("name"), fields: json["fields"]?.array ?? [])
+      reference: stringField("object"), resource: stringField("resource"), namespace: stringField("namespace"),
+      name: stringField("name"), fields: json["fields"]?.array ?? [])
   }
 }

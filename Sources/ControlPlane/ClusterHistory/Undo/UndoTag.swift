@@ -15,7 +15,7 @@ struct UndoTag {
 
   var text: String { "\(Self.prefix)\(id).\(since).\(command)" }
 
-  static func of(_ client: Bytes) -> UndoTag? {
+  static func parse(_ client: Bytes) -> UndoTag? {
     guard client.hasPrefix(prefix) else { return nil }
     let text = client.dropFirst(prefix.count).text
     let numbers = (text.removingSuffix("+") ?? text).split(byte: ".").map { Int64($0) ?? -1 }
@@ -26,7 +26,7 @@ struct UndoTag {
   }
 
   /// Returns a client's name as users see it.
-  static func displayed(_ client: Bytes) -> String {
-    of(client).map { "\(prefix)\($0.id)" } ?? client.text
+  static func displayName(_ client: Bytes) -> String {
+    parse(client).map { "\(prefix)\($0.id)" } ?? client.text
   }
 }

@@ -6,23 +6,23 @@ import Objects
 extension CronSchedule {
   /// Parses five fields or a descriptor such as `@daily`. A leading `TZ=` or `CRON_TZ=`, which only
   /// old CronJobs have, overrides `zone`.
-  public init(_ schedule: String, in zone: ZoneRules = .utc) throws(ParseError) {
+  public init(_ schedule: String, in zone: TimeZoneRules = .utc) throws(ParseError) {
     var text = schedule[...]
     var zone = zone
     for prefix in ["TZ=", "CRON_TZ="] where text.hasPrefix(prefix) {
       let name = String(text.dropFirst(prefix.count).prefix { $0 != " " })
-      if let message = ZoneRules.validationError(name) {
+      if let message = TimeZoneRules.validationError(name) {
         throw ParseError(text: "provided bad location \(name): \(message)")
       }
-      zone = ZoneRules.named(name) ?? .utc
+      zone = TimeZoneRules.named(name) ?? .utc
       text = text.drop { $0 != " " }.drop { $0 == " " }
     }
     if text.isEmpty { throw ParseError(text: "empty spec string") }
-    let rule = text.hasPrefix("@") ? try Self.descriptor(String(text)) : try Self.calendar(text)
+    let rule = text.hasPrefix("@") ? try Self.parseDescriptor(String(text)) : try Self.parseCalendarFields(text)
     self.init(rule: rule, zone: zone)
   }
 
-  private static func calendar(_ text: Substring) throws(ParseError) -> Rule {
+  private static func parseCalendarFields(_ text: Substring) throws(ParseError) -> Rule {
     let fieldTexts = text.split(whereSeparator: \.isWhitespace)
     guard fieldTexts.count == 5 else {
       throw ParseError(
@@ -33,7 +33,7 @@ extension CronSchedule {
     var fields = Array(repeating: Field(), count: 5)
     for position in fields.indices {
       for part in fieldTexts[position].split(byte: ",") {
-        try add(String(part), within: bounds[position], to: &fields[position])
+        try addFieldPart(String(part), within: bounds[position], to: &fields[position])
       }
     }
     return .calendar(
@@ -52,20 +52,20 @@ extension CronSchedule {
     Bounds(min: 0, max: 59), Bounds(min: 0, max: 23), Bounds(min: 1, max: 31),
     Bounds(
       min: 1, max: 12,
-      names: numbered(
+      names: numbersByName(
         [
           "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
         ], from: 1)),
     Bounds(
-      min: 0, max: 6, names: numbered(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], from: 0)),
+      min: 0, max: 6, names: numbersByName(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], from: 0)),
   ]
 
-  private static func numbered(_ names: [String], from first: Int) -> [String: Int] {
+  private static func numbersByName(_ names: [String], from first: Int) -> [String: Int] {
     Dictionary(uniqueKeysWithValues: names.enumerated().map { ($0.element, $0.offset + first) })
   }
 
   /// Adds one part of a field: `5`, `*`, `1-5`, `*/15`, `10-20/2`.
-  private static func add(
+  private static func addFieldPart(
     _ text: String, within bounds: Bounds, to field: inout Field
   ) throws(ParseError) {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
@@ -73,15 +73,15 @@ extension CronSchedule {
     let isWildcard = ends[0] == "*" || ends[0] == "?"
     var (start, end) = (bounds.min, bounds.max)
     if !isWildcard {
-      start = try number(ends[0], bounds.names)
+      start = try parseNumber(ends[0], bounds.names)
       switch ends.count {
       case 1: end = parts.count == 1 ? start : bounds.max
-      case 2: end = try number(ends[1], bounds.names)
+      case 2: end = try parseNumber(ends[1], bounds.names)
       default: throw ParseError(text: "too many hyphens: \(text)")
       }
     }
     guard parts.count <= 2 else { throw ParseError(text: "too many slashes: \(text)") }
-    let step = parts.count == 2 ? try number(parts[1], [:]) : 1
+    let step = parts.count == 2 ? try parseNumber(parts[1], [:]) : 1
     if let message = rangeError(from: start, to: end, by: step, bounds, text) {
       throw ParseError(text: message)
     }
@@ -100,7 +100,7 @@ extension CronSchedule {
     return step == 0 ? "step of range should be a positive number: \(text)" : nil
   }
 
-  private static func number(
+  private static func parseNumber(
     _ text: Substring, _ names: [String: Int]
   ) throws(ParseError) -> Int {
     if let named = names[text.lowercased()] { return named }
@@ -109,7 +109,7 @@ extension CronSchedule {
       let isNumber = !digits.isEmpty && digits.utf8.allSatisfy { (0x30...0x39).contains($0) }
       throw ParseError(
         text:
-          "failed to parse int from \(text): strconv.Atoi: parsing \(GoText.quoted(String(text)))"
+          "failed to parse int from \(text): strconv.Atoi: parsing \(GoStringFormatting.quoted(String(text)))"
           + ": \(isNumber ? "value out of range" : "invalid syntax")")
     }
     guard number >= 0 else {
@@ -126,8 +126,8 @@ extension CronSchedule {
     "@hourly": "0 * * * *",
   ]
 
-  private static func descriptor(_ text: String) throws(ParseError) -> Rule {
-    if let fields = descriptors[text] { return try calendar(fields) }
+  private static func parseDescriptor(_ text: String) throws(ParseError) -> Rule {
+    if let fields = descriptors[text] { return try parseCalendarFields(fields) }
     let every = "@every "
     guard text.hasPrefix(every) else { throw ParseError(text: "unrecognized descriptor: \(text)") }
     let duration = String(text.dropFirst(every.count))
@@ -139,14 +139,14 @@ extension CronSchedule {
 
   private static func durationError(_ text: String) -> String {
     func isNumeric(_ character: Character) -> Bool { "0123456789.".contains(character) }
-    let subject = "duration \(GoText.quoted(text))"
+    let subject = "duration \(GoStringFormatting.quoted(text))"
     var rest = text.dropFirst(text.first == "-" || text.first == "+" ? 1 : 0)
     while Double(rest.prefix(while: isNumeric)) != nil {
       rest = rest.drop(while: isNumeric)
       let unit = String(rest.prefix { !isNumeric($0) })
       if unit.isEmpty { return "missing unit in \(subject)" }
       if Duration(goText: "1" + unit) == nil {
-        return "unknown unit \(GoText.quoted(unit)) in \(subject)"
+        return "unknown unit \(GoStringFormatting.quoted(unit)) in \(subject)"
       }
       rest = rest.dropFirst(unit.count)
     }

@@ -7,7 +7,7 @@ import Objects
 /// daylight saving skips has no start, and a time that it repeats has two.
 public struct CronSchedule: Sendable {
   let rule: Rule
-  public let zone: ZoneRules
+  public let zone: TimeZoneRules
 
   enum Rule {
     case calendar(Fields)
@@ -45,12 +45,12 @@ public struct CronSchedule: Sendable {
 
   /// Returns the first start after a time, or nil for a date that never occurs, such as 30
   /// February.
-  public func next(after time: WallTime) -> WallTime? {
+  public func nextStart(after time: WallTime) -> WallTime? {
     switch rule {
-    case .every(let seconds): return Self.time(Self.seconds(time) + seconds)
+    case .every(let seconds): return Self.wallTime(Self.unixSeconds(time) + seconds)
     case .calendar(let fields):
-      let first = Self.seconds(time) / 60 * 60 + 60
-      return search(fields, from: first, within: first...first + Self.horizonSeconds) {
+      let first = Self.unixSeconds(time) / 60 * 60 + 60
+      return findMatchingTime(fields, from: first, within: first...first + Self.horizonSeconds) {
         $0.upperBound
       }
     }
@@ -58,30 +58,30 @@ public struct CronSchedule: Sendable {
 
   /// Returns the last start after `previous` that is due by `now`. It searches backwards from
   /// `now`, so the cost does not depend on the number of missed starts.
-  public func latest(after previous: WallTime, by now: WallTime) -> WallTime? {
-    let (previous, now) = (Self.seconds(previous), Self.seconds(now))
+  public func latestStart(after previous: WallTime, by now: WallTime) -> WallTime? {
+    let (previous, now) = (Self.unixSeconds(previous), Self.unixSeconds(now))
     guard previous < now else { return nil }
     switch rule {
     case .every(let seconds):
-      return now - previous < seconds ? nil : Self.time(now - (now - previous) % seconds)
+      return now - previous < seconds ? nil : Self.wallTime(now - (now - previous) % seconds)
     case .calendar(let fields):
       let earliest = max(previous + 1, now - Self.horizonSeconds)
-      return search(fields, from: now / 60 * 60, within: earliest...now) { $0.lowerBound - 60 }
+      return findMatchingTime(fields, from: now / 60 * 60, within: earliest...now) { $0.lowerBound - 60 }
     }
   }
 
   /// Skips each day, hour or minute that does not match, but never past a clock change. `skip`
   /// returns the minute at which to continue after a skipped range.
-  private func search(
+  private func findMatchingTime(
     _ fields: Fields, from start: Int64, within bounds: ClosedRange<Int64>,
     skip: (Range<Int64>) -> Int64
   ) -> WallTime? {
     // A field of only commas is valid but matches nothing, and would be searched minute by minute.
     guard fields.minutes.bits != 0, fields.hours.bits != 0 else { return nil }
     var time = start
-    var period = zone.period(around: time)
+    var period = zone.offsetPeriod(around: time)
     while bounds.contains(time) {
-      if !period.times.contains(time) { period = zone.period(around: time) }
+      if !period.times.contains(time) { period = zone.offsetPeriod(around: time) }
       let day = CalendarDay(containing: time + period.offset)
       let second = time + period.offset - day.number * CalendarDay.seconds
       let length: Int64
@@ -92,7 +92,7 @@ public struct CronSchedule: Sendable {
       } else if !fields.minutes.contains(second / 60 % 60) {
         length = 60
       } else {
-        return Self.time(time)
+        return Self.wallTime(time)
       }
       let begin = time - second % length
       time = skip((begin..<begin + length).clamped(to: period.times))
@@ -101,9 +101,9 @@ public struct CronSchedule: Sendable {
   }
 
   /// Returns seconds since 1970. Earlier times are clamped to 0.
-  private static func seconds(_ time: WallTime) -> Int64 { max(0, time.milliseconds / 1000) }
+  private static func unixSeconds(_ time: WallTime) -> Int64 { max(0, time.milliseconds / 1000) }
 
-  private static func time(_ seconds: Int64) -> WallTime {
+  private static func wallTime(_ seconds: Int64) -> WallTime {
     WallTime(milliseconds: 0).adding(seconds: seconds)
   }
 }

@@ -18,11 +18,11 @@ public struct JobIndexes: Equatable, Sendable {
       let limits = interval.split(byte: "-", omittingEmptySubsequences: false)
       guard limits.count <= 2 else {
         throw ParseError(
-          text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "
+          text: "the fragment \(GoStringFormatting.quoted(String(interval))) violates the requirement that an "
             + "index interval can have at most two parts separated by '-'")
       }
-      let low = try Self.index(limits[0], completions)
-      let high = limits.count == 2 ? try Self.index(limits[1], completions) : low
+      let low = try Self.parseIndex(limits[0], completions)
+      let high = limits.count == 2 ? try Self.parseIndex(limits[1], completions) : low
       if limits.count == 2 { try Self.checkIncreasing(low, high) }
       if let last = ranges.last { try Self.checkIncreasing(last.upperBound - 1, low) }
       append(low..<high + 1)
@@ -65,7 +65,7 @@ public struct JobIndexes: Equatable, Sendable {
   }
 
   /// Returns up to `count` of the lowest indexes below `completions` that are not in the set.
-  public func firstMissing(_ count: Int, completions: Int64) -> [Int64] {
+  public func firstMissingIndexes(_ count: Int, completions: Int64) -> [Int64] {
     var missing: [Int64] = []
     var next: Int64 = 0
     for range in ranges + [completions..<completions] where missing.count < count {
@@ -97,8 +97,8 @@ public struct JobIndexes: Equatable, Sendable {
     throw ParseError(text: "non-increasing order, previous: \(previous), current: \(current)")
   }
 
-  private static func index(_ text: Substring, _ completions: Int64) throws(ParseError) -> Int64 {
-    let quoted = GoText.quoted(String(text))
+  private static func parseIndex(_ text: Substring, _ completions: Int64) throws(ParseError) -> Int64 {
+    let quoted = GoStringFormatting.quoted(String(text))
     guard let number = Int64(text), number >= 0 else {
       throw ParseError(text: "cannot convert string to integer for index: \(quoted)")
     }

@@ -5,7 +5,7 @@ struct DERElement {
   let tag: UInt8
   let content: Bytes
 
-  struct Malformed: Error {}
+  struct MalformedError: Error {}
 
   static let octets: UInt8 = 0x04
   static let identifier: UInt8 = 0x06
@@ -13,40 +13,40 @@ struct DERElement {
   static let set: UInt8 = 0x31
 
   /// Parses bytes that contain exactly one SEQUENCE, and returns its members.
-  static func sequence(_ bytes: Bytes) throws(Malformed) -> [DERElement] {
-    let elements = try list(bytes)
-    guard elements.count == 1 else { throw Malformed() }
+  static func parseSequence(_ bytes: Bytes) throws(MalformedError) -> [DERElement] {
+    let elements = try parseElements(bytes)
+    guard elements.count == 1 else { throw MalformedError() }
     return try elements[0].members(of: sequence)
   }
 
   /// Reads the elements within this one, which must have the tag.
-  func members(of expected: UInt8) throws(Malformed) -> [DERElement] {
-    guard tag == expected else { throw Malformed() }
-    return try Self.list(content)
+  func members(of expected: UInt8) throws(MalformedError) -> [DERElement] {
+    guard tag == expected else { throw MalformedError() }
+    return try Self.parseElements(content)
   }
 
   /// Reads a SEQUENCE that begins with an object identifier and ends with a value.
-  func typedValue() throws(Malformed) -> (type: [UInt8], value: DERElement) {
+  func identifierAndValue() throws(MalformedError) -> (type: [UInt8], value: DERElement) {
     let members = try members(of: Self.sequence)
-    guard members.count >= 2, members[0].tag == Self.identifier else { throw Malformed() }
+    guard members.count >= 2, members[0].tag == Self.identifier else { throw MalformedError() }
     return (members[0].content.array, members[members.count - 1])
   }
 
-  private static func list(_ bytes: Bytes) throws(Malformed) -> [DERElement] {
+  private static func parseElements(_ bytes: Bytes) throws(MalformedError) -> [DERElement] {
     var elements: [DERElement] = []
     var rest = bytes
     while !rest.isEmpty {
       // Certificate requests have no multi-byte tags.
-      guard rest.count >= 2, rest[0] & 0x1F != 0x1F else { throw Malformed() }
+      guard rest.count >= 2, rest[0] & 0x1F != 0x1F else { throw MalformedError() }
       var (start, length) = (2, Int(rest[1]))
       if length >= 0x80 {
         // The low bits are the number of length bytes. At most two are allowed, which limits an
         // element to 64 KiB.
         start += length - 0x80
-        guard (3...4).contains(start), start <= rest.count else { throw Malformed() }
+        guard (3...4).contains(start), start <= rest.count else { throw MalformedError() }
         length = rest[2..<start].array.reduce(0) { $0 << 8 | Int($1) }
       }
-      guard start + length <= rest.count else { throw Malformed() }
+      guard start + length <= rest.count else { throw MalformedError() }
       elements.append(DERElement(tag: rest[0], content: rest[start..<start + length]))
       rest = rest.dropFirst(start + length)
     }

@@ -4,7 +4,7 @@ public import Base
 ///
 /// A certificate is built only from these values and the request's key. So no name can reach a
 /// certificate without validation.
-public struct RequestedNames: Hashable, Sendable {
+public struct CertificateRequestNames: Hashable, Sendable {
   /// One part of the subject.
   public struct Attribute: Hashable, Sendable {
     /// The last number of its object identifier below 2.5.4 (X.520): 3 for CN, 10 for O.
@@ -38,7 +38,7 @@ public struct RequestedNames: Hashable, Sendable {
   /// The user's groups.
   public var organizations: [String] { subject.filter { $0.number == 10 }.map(\.text) }
 
-  private typealias Malformed = DERElement.Malformed
+  private typealias Malformed = DERElement.MalformedError
   /// CN, serialNumber, C, L, ST, street, O, OU and postalCode: the attributes that Kubernetes
   /// preserves.
   private static let supportedAttributes: Set<UInt8> = [3, 5, 6, 7, 8, 9, 10, 11, 17]
@@ -59,7 +59,7 @@ public struct RequestedNames: Hashable, Sendable {
     self.der = der
     do throws(Malformed) {
       // The parts are the version, the subject, the key and the attributes.
-      let parts = try DERElement.sequence(der).first?.members(of: DERElement.sequence) ?? []
+      let parts = try DERElement.parseSequence(der).first?.members(of: DERElement.sequence) ?? []
       guard parts.count == 4 else { return nil }
       try read(subject: parts[1])
       try read(attributes: parts[3])
@@ -71,7 +71,7 @@ public struct RequestedNames: Hashable, Sendable {
   private mutating func read(subject name: DERElement) throws(Malformed) {
     for group in try name.members(of: DERElement.sequence) {
       for attribute in try group.members(of: DERElement.set) {
-        let (type, value) = try attribute.typedValue()
+        let (type, value) = try attribute.identifierAndValue()
         guard type.dropLast() == [85, 4], Self.supportedAttributes.contains(type[2]) else {
           continue
         }
@@ -85,11 +85,11 @@ public struct RequestedNames: Hashable, Sendable {
 
   private mutating func read(attributes: DERElement) throws(Malformed) {
     for attribute in try attributes.members(of: 0xA0) {
-      let (type, values) = try attribute.typedValue()
+      let (type, values) = try attribute.identifierAndValue()
       guard type == Self.extensionRequest, let list = try values.members(of: DERElement.set).first
       else { continue }
       for requested in try list.members(of: DERElement.sequence) {
-        let (type, value) = try requested.typedValue()
+        let (type, value) = try requested.identifierAndValue()
         if type == Self.subjectAltName { try read(alternativeNames: value) }
       }
     }
@@ -97,7 +97,7 @@ public struct RequestedNames: Hashable, Sendable {
 
   private mutating func read(alternativeNames value: DERElement) throws(Malformed) {
     guard value.tag == DERElement.octets, alternativeNames.isEmpty else { throw Malformed() }
-    for name in try DERElement.sequence(value.content) {
+    for name in try DERElement.parseSequence(value.content) {
       guard let form = AlternativeName.Form(rawValue: name.tag) else { throw Malformed() }
       let isWellFormed =
         form == .address

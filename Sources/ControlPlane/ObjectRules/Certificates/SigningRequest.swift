@@ -35,8 +35,8 @@ public struct SigningRequest: Sendable {
   public var usages: [String] { spec.usages }
 
   /// Parses `spec.request`. Returns nil if it is malformed.
-  public func names() -> RequestedNames? {
-    Base64.decode(spec.request).flatMap(RequestedNames.init(pem:))
+  public func requestedNames() -> CertificateRequestNames? {
+    Base64.decode(spec.request).flatMap(CertificateRequestNames.init(pem:))
   }
 
   /// The true condition for a decision, or nil if there is none.

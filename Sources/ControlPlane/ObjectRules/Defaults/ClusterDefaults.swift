@@ -6,7 +6,7 @@ import Objects
 enum ClusterDefaults {
   /// Merges `stringData` into `data`. `stringData` is write-only.
   static func applyToSecret(_ secret: inout CoreV1.Secret) {
-    DefaultRows.secret.apply(to: &secret.json)
+    ConstantDefaults.secret.apply(to: &secret.json)
     guard secret.json.contains("stringData") else { return }
     var data = secret.data
     for (name, text) in secret.stringData.entries { data[name] = Base64.encode(Bytes(text)) }
@@ -14,8 +14,8 @@ enum ClusterDefaults {
     secret.data = data
   }
 
-  static func endpointSlice(_ object: inout JSONObject) {
-    DefaultRows.endpointSlice.apply(to: &object)
+  static func defaultEndpointSlice(_ object: inout JSONObject) {
+    ConstantDefaults.endpointSlice.apply(to: &object)
     for field in ["endpoints", "ports"] where object[field] == [] { object[field] = .null }
     object[as: DiscoveryV1.EndpointSlice.self].editEach(of: \.endpoints) {
       if $0.json.contains("deprecatedTopology") { $0.deprecatedTopology = .empty }
@@ -23,22 +23,22 @@ enum ClusterDefaults {
   }
 
   /// Keeps only the names of the secrets, because the other fields of a reference have no effect.
-  static func serviceAccount(_ object: inout JSONObject) {
+  static func defaultServiceAccount(_ object: inout JSONObject) {
     object[as: CoreV1.ServiceAccount.self].editEach(of: \.secrets) { secret in
       secret = CoreV1.ObjectReference { [name = secret.name] in $0.name = name }
     }
   }
 
-  static func networkPolicy(_ object: inout JSONObject) {
-    DefaultRows.networkPolicy.apply(to: &object)
+  static func defaultNetworkPolicy(_ object: inout JSONObject) {
+    ConstantDefaults.networkPolicy.apply(to: &object)
     var policy = NetworkingV1.NetworkPolicy(object)
     guard policy.spec.policyTypes.isEmpty else { return }
     policy.spec.policyTypes = policy.spec.egress.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
     object = policy.json
   }
 
-  static func roleBinding(_ object: inout JSONObject) {
-    DefaultRows.roleBinding.apply(to: &object)
+  static func defaultRoleBinding(_ object: inout JSONObject) {
+    ConstantDefaults.roleBinding.apply(to: &object)
     object[as: RBACV1.ClusterRoleBinding.self].editEach(of: \.subjects) { subject in
       guard ["User", "Group"].contains(subject.kind), subject.apiGroup.isEmpty else { return }
       subject.apiGroup = "rbac.authorization.k8s.io"
@@ -46,10 +46,10 @@ enum ClusterDefaults {
   }
 
   /// SetDefaults_LimitRangeItem.
-  static func limitRange(_ object: inout JSONObject) {
+  static func defaultLimitRange(_ object: inout JSONObject) {
     object[as: CoreV1.LimitRange.self].editEach(of: \.spec.limits) { item in
       for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {
-        Defaults.edit(field, of: &item.json, Quantities.canonicalize)
+        Defaults.editMember(field, of: &item.json, Quantities.canonicalize)
       }
       guard item.type == "Container" else { return }
       for (target, source) in [
@@ -62,16 +62,16 @@ enum ClusterDefaults {
     }
   }
 
-  static func resourceQuota(_ object: inout JSONObject) {
-    Defaults.edit("spec", of: &object) {
-      Defaults.edit("hard", of: &$0, Quantities.canonicalize)
+  static func defaultResourceQuota(_ object: inout JSONObject) {
+    Defaults.editMember("spec", of: &object) {
+      Defaults.editMember("hard", of: &$0, Quantities.canonicalize)
     }
   }
 
-  static func customResource(_ object: inout JSONObject) {
-    DefaultRows.customResource.apply(to: &object)
-    Defaults.edit("spec", of: &object) { spec in
-      Defaults.edit("names", of: &spec) { names in
+  static func defaultCRD(_ object: inout JSONObject) {
+    ConstantDefaults.customResource.apply(to: &object)
+    Defaults.editMember("spec", of: &object) { spec in
+      Defaults.editMember("names", of: &spec) { names in
         let kind = names["kind"]?.string ?? ""
         guard !kind.isEmpty else { return false }
         var isChanged = false
@@ -85,33 +85,33 @@ enum ClusterDefaults {
     }
   }
 
-  static func customResourceStatus(_ object: inout JSONObject) {
+  static func defaultCRDStatus(_ object: inout JSONObject) {
     object["status"] = nil
-    DefaultRows.customResourceStatus.apply(to: &object)
-    storedVersions(&object)
+    ConstantDefaults.customResourceStatus.apply(to: &object)
+    updateStoredVersions(&object)
   }
 
   /// Adds a definition's storage version to the versions in which objects may be stored.
-  static func storedVersions(_ object: inout JSONObject) {
+  static func updateStoredVersions(_ object: inout JSONObject) {
     let stored = object["status"]?["storedVersions"]?.array ?? []
     let storage = object["spec"]?["versions"]?.array?.first { $0["storage"] == true }
     guard let name = storage?["name"], !stored.contains(name) else { return }
-    object.edit("status") { $0["storedVersions"] = .array(stored + [name]) }
+    object.editMember("status") { $0["storedVersions"] = .array(stored + [name]) }
   }
 
-  static func priorityLevel(_ object: inout JSONObject) {
-    DefaultRows.priorityLevel.apply(to: &object)
-    Defaults.edit("spec", of: &object) { spec in
-      Defaults.edit("limited", of: &spec) { limited in
-        Defaults.edit("limitResponse", of: &limited) { response in
-          response["type"] == "Queue" && DefaultRows.queuing.apply(to: &response)
+  static func defaultPriorityLevel(_ object: inout JSONObject) {
+    ConstantDefaults.priorityLevel.apply(to: &object)
+    Defaults.editMember("spec", of: &object) { spec in
+      Defaults.editMember("limited", of: &spec) { limited in
+        Defaults.editMember("limitResponse", of: &limited) { response in
+          response["type"] == "Queue" && ConstantDefaults.queuing.apply(to: &response)
         }
       }
     }
   }
 
   /// An APIService without a Service is local and always available.
-  static func apiServiceStatus(_ object: inout JSONObject) {
+  static func defaultAPIServiceStatus(_ object: inout JSONObject) {
     var service = APIRegistrationV1.APIService(object)
     service.status = .empty
     if service.spec.service == nil {
@@ -124,15 +124,15 @@ enum ClusterDefaults {
   }
 
   /// Omits the group if it is the core group.
-  static func parentReference(_ object: inout JSONObject) {
+  static func defaultParentReference(_ object: inout JSONObject) {
     guard object["spec"]?["parentRef"]?["group"]?.string == "" else { return }
-    object.edit("spec") { spec in spec.edit("parentRef") { $0["group"] = nil } }
+    object.editMember("spec") { spec in spec.editMember("parentRef") { $0["group"] = nil } }
   }
 }
 
 extension ClusterDefaults {
-  static func role(_ object: inout JSONObject) {
-    DefaultRows.role.apply(to: &object)
+  static func defaultRole(_ object: inout JSONObject) {
+    ConstantDefaults.role.apply(to: &object)
     // Kubernetes stores roles as protobuf, which does not distinguish an empty list from none.
     if object["rules"]?.array?.isEmpty == true { object["rules"] = JSONValue.null }
   }

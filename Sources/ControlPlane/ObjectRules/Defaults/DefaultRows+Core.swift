@@ -1,5 +1,5 @@
 /// The constant defaults of the configuration, networking, RBAC and API server kinds.
-extension DefaultRows {
+extension ConstantDefaults {
   static let service = DefaultsTree(
     """
     spec = {}

@@ -1,5 +1,5 @@
 /// The constant defaults. `PodDefaults` has those that depend on other fields.
-enum DefaultRows {
+enum ConstantDefaults {
   /// The defaults of a PodSpec, in pods and in templates.
   static let podSpec = DefaultsTree(
     """
@@ -30,7 +30,7 @@ enum DefaultRows {
     volumes[].ephemeral.volumeClaimTemplate.metadata = {}
     volumes[].ephemeral.volumeClaimTemplate.spec.volumeMode = "Filesystem"
 
-    """ + ["containers", "initContainers", "ephemeralContainers"].map(container).joined())
+    """ + ["containers", "initContainers", "ephemeralContainers"].map(containerDefaultsText).joined())
 
   /// The defaults of pods only, not of templates. Admission adds more in code.
   static let pod = DefaultsTree(
@@ -39,7 +39,7 @@ enum DefaultRows {
     spec.enableServiceLinks = true
     """)
 
-  private static func container(_ list: String) -> String {
+  private static func containerDefaultsText(_ list: String) -> String {
     let handlers = ["lifecycle.postStart", "lifecycle.preStop"]
     let probes = ["livenessProbe", "readinessProbe", "startupProbe"]
     var rows = [

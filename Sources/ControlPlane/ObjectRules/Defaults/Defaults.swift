@@ -3,30 +3,30 @@ import Objects
 
 /// The default values that the registry sets for missing fields (Kubernetes' defaulting).
 public enum Defaults {
-  public static func pod(_ object: inout JSONObject) {
-    DefaultRows.pod.apply(to: &object)
-    edit("spec", of: &object, podSpec)
+  public static func defaultPod(_ object: inout JSONObject) {
+    ConstantDefaults.pod.apply(to: &object)
+    editMember("spec", of: &object, defaultPodSpec)
     PodDefaults.applyPodOnlyDefaults(&object[as: CoreV1.Pod.self])
   }
 
-  static func deployment(_ object: inout JSONObject) {
-    DefaultRows.deployment.apply(to: &object)
-    edit("spec", of: &object) { spec in
-      edit("strategy", of: &spec) { strategy in
-        strategy["type"] == "RollingUpdate" && DefaultRows.rollingUpdate.apply(to: &strategy)
+  static func defaultDeployment(_ object: inout JSONObject) {
+    ConstantDefaults.deployment.apply(to: &object)
+    editMember("spec", of: &object) { spec in
+      editMember("strategy", of: &spec) { strategy in
+        strategy["type"] == "RollingUpdate" && ConstantDefaults.rollingUpdate.apply(to: &strategy)
       }
     }
-    template(of: &object)
+    defaultTemplate(of: &object)
   }
 
-  static func replicaSet(_ object: inout JSONObject) {
-    DefaultRows.replicaSet.apply(to: &object)
-    template(of: &object)
+  static func defaultReplicaSet(_ object: inout JSONObject) {
+    ConstantDefaults.replicaSet.apply(to: &object)
+    defaultTemplate(of: &object)
   }
 
   /// Edits a member that is an object. If `body` changes nothing, returns false and copies nothing.
   @discardableResult
-  static func edit(
+  static func editMember(
     _ name: String, of object: inout JSONObject, _ body: (inout JSONObject) -> Bool
   ) -> Bool {
     guard case .object(var nested)? = object[name], body(&nested) else { return false }
@@ -34,24 +34,24 @@ public enum Defaults {
     return true
   }
 
-  static func podSpec(_ spec: inout JSONObject) -> Bool {
+  static func defaultPodSpec(_ spec: inout JSONObject) -> Bool {
     // Computed defaults come first, so that the constant defaults apply to the fields that they
     // add.
     let before = spec
     PodDefaults.applyToSpec(&spec[as: CoreV1.PodSpec.self])
-    return DefaultRows.podSpec.apply(to: &spec) || spec != before
+    return ConstantDefaults.podSpec.apply(to: &spec) || spec != before
   }
 
-  static func template(of object: inout JSONObject) {
-    edit("spec", of: &object, templateOfSpec)
+  static func defaultTemplate(of object: inout JSONObject) {
+    editMember("spec", of: &object, defaultTemplateInSpec)
   }
 
-  static func templateOfSpec(_ spec: inout JSONObject) -> Bool {
-    edit("template", of: &spec) { template in edit("spec", of: &template, podSpec) }
+  static func defaultTemplateInSpec(_ spec: inout JSONObject) -> Bool {
+    editMember("template", of: &spec) { template in editMember("spec", of: &template, defaultPodSpec) }
   }
 
   /// Adds the label with which selectors can match a namespace by name (NamespaceDefaultLabelName).
-  public static func namespaceLabel(_ object: inout JSONObject) {
+  public static func addNamespaceNameLabel(_ object: inout JSONObject) {
     let label = "kubernetes.io/metadata.name"
     guard let name = object["metadata"]?["name"]?.string, object.metadata.labels[label] != name
     else { return }
@@ -66,15 +66,15 @@ public enum Defaults {
   }
 
   /// Fills in the status that a node reports when it registers. Missing fields get empty values.
-  static func nodeStatus(_ object: inout JSONObject) {
-    object.edit("status") { status in
+  static func defaultNodeStatus(_ object: inout JSONObject) {
+    object.editMember("status") { status in
       for field in ["capacity", "allocatable"] {
-        edit(field, of: &status, Quantities.canonicalize)
+        editMember(field, of: &status, Quantities.canonicalize)
       }
       if status["allocatable"]?.object == nil, let capacity = status["capacity"] {
         status["allocatable"] = capacity
       }
     }
-    DefaultRows.node.apply(to: &object)
+    ConstantDefaults.node.apply(to: &object)
   }
 }

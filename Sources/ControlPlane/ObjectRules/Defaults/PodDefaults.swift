@@ -13,8 +13,8 @@ enum PodDefaults {
       applyToContainer(&$0.json[as: CoreV1.Container.self])
     }
     spec.editEach(of: \.volumes, applyToVolume)
-    Defaults.edit("overhead", of: &spec.json, Quantities.canonicalize)
-    Defaults.edit("resources", of: &spec.json, canonicalize)
+    Defaults.editMember("overhead", of: &spec.json, Quantities.canonicalize)
+    Defaults.editMember("resources", of: &spec.json, canonicalize)
     // `serviceAccount` is a deprecated alias.
     guard spec.serviceAccountName != spec.serviceAccount else { return }
     if spec.serviceAccountName.isEmpty { spec.serviceAccountName = spec.serviceAccount }
@@ -25,12 +25,12 @@ enum PodDefaults {
     if container.imagePullPolicy.isEmpty {
       container.imagePullPolicy = pullPolicy(of: container.image)
     }
-    Defaults.edit("resources", of: &container.json, canonicalize)
+    Defaults.editMember("resources", of: &container.json, canonicalize)
   }
 
   static func canonicalize(resources: inout JSONObject) -> Bool {
-    let limits = Defaults.edit("limits", of: &resources, Quantities.canonicalize)
-    return Defaults.edit("requests", of: &resources, Quantities.canonicalize) || limits
+    let limits = Defaults.editMember("limits", of: &resources, Quantities.canonicalize)
+    return Defaults.editMember("requests", of: &resources, Quantities.canonicalize) || limits
   }
 
   /// Returns `Always` for the tag `latest`, explicit or implied, because that image may change. A
@@ -49,7 +49,7 @@ enum PodDefaults {
     } else if let image = volume.image, (image["pullPolicy"]?.string ?? "").isEmpty {
       volume.image?["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
     } else {
-      Defaults.edit("emptyDir", of: &volume.json) { Quantities.canonicalize("sizeLimit", of: &$0) }
+      Defaults.editMember("emptyDir", of: &volume.json) { Quantities.canonicalize("sizeLimit", of: &$0) }
     }
   }
 
@@ -77,9 +77,9 @@ enum PodDefaults {
   private static func setPodRequests(_ spec: inout CoreV1.PodSpec) {
     guard var resources = spec.resources, case let limits = resources.limits, !limits.isEmpty
     else { return }
-    let sums = PodSums.ofContainers("requests", spec.value)
+    let sums = PodResourceTotals.sumOfContainers("requests", spec.value)
     var requests = resources.requests
-    requests.addMissing(from: sums.filtered(PodSums.podLevel.contains).list)
+    requests.addMissing(from: sums.filtered(PodResourceTotals.podLevel.contains).list)
     requests.addMissing(from: limits)
     resources.requests = requests
     spec.resources = resources
@@ -110,7 +110,7 @@ enum PodDefaults {
     var hasAny = false
     var isGuaranteed = true
     let requirements =
-      PodSums.hasOwnResources(spec)
+      PodResourceTotals.hasPodLevelResources(spec)
       ? [spec.resources ?? .empty] : (spec.initContainers + spec.containers).map(\.resources)
     for resources in requirements {
       for name in ["cpu", "memory"] {

@@ -8,7 +8,7 @@ enum ServiceDefaults {
   private typealias Spec = CoreV1.ServiceSpec
 
   static func apply(to object: inout JSONObject) {
-    DefaultRows.service.apply(to: &object)
+    ConstantDefaults.service.apply(to: &object)
     var spec = CoreV1.Service(object).spec
     spec.editEach(of: \.ports) { port in
       guard port.json.contains("port"), [nil, .int(0), .string("")].contains(port.targetPort)
@@ -20,7 +20,7 @@ enum ServiceDefaults {
     if spec != CoreV1.Service(object).spec { object[as: CoreV1.Service.self].spec = spec }
   }
 
-  static func complete(_ object: inout JSONObject) {
+  static func fillClusterIPs(_ object: inout JSONObject) {
     fillClusterIPs(of: &object[as: CoreV1.Service.self].spec, allocated: [])
   }
 
@@ -55,13 +55,13 @@ enum ServiceDefaults {
 
   /// Preserves allocated values that an update omits, and drops fields that the new type does not
   /// use (patchAllocatedValues, dropTypeDependentFields, NormalizeClusterIPs).
-  static func beforeUpdate(_ object: inout JSONObject, _ old: JSONObject) {
+  static func prepareForUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let before = CoreV1.Service(old).spec
     var service = CoreV1.Service(object)
     fillClusterIPs(of: &service.spec, allocated: before.clusterIPs)
     updateAddresses(of: &service.spec, before)
     preserveNodePorts(of: &service.spec, before)
-    dropUnused(of: &service.spec, before)
+    dropUnusedFields(of: &service.spec, before)
     // Otherwise the proxies would serve the old addresses again if the type is changed back.
     if service.spec.type != "LoadBalancer", !service.status.loadBalancer.isEmpty {
       service.status.loadBalancer = .empty
@@ -110,7 +110,7 @@ enum ServiceDefaults {
     }
   }
 
-  private static func dropUnused(of spec: inout Spec, _ before: Spec) {
+  private static func dropUnusedFields(of spec: inout Spec, _ before: Spec) {
     let (old, new) = (ServiceSpecFields(before.json), ServiceSpecFields(spec.json))
     func clearIfUnchanged<Value: Equatable>(_ field: WritableKeyPath<Spec, Value>) {
       guard spec[keyPath: field] == before[keyPath: field] else { return }

@@ -3,7 +3,7 @@ public import JSON
 import Objects
 public import ReconcilerKit
 
-extension DefaultRows {
+extension ConstantDefaults {
   static let persistentVolumeClaim = DefaultsTree(
     """
     spec = {}
@@ -49,12 +49,12 @@ extension DefaultRows {
 
 /// The storage defaults that depend on other fields.
 extension Defaults {
-  static func persistentVolumeClaim(_ object: inout JSONObject) {
-    DefaultRows.persistentVolumeClaim.apply(to: &object)
-    edit("spec", of: &object) { spec in
+  static func defaultPersistentVolumeClaim(_ object: inout JSONObject) {
+    ConstantDefaults.persistentVolumeClaim.apply(to: &object)
+    editMember("spec", of: &object) { spec in
       let before = spec
       syncDataSources(&spec[as: CoreV1.PersistentVolumeClaimSpec.self])
-      return edit("resources", of: &spec, PodDefaults.canonicalize) || spec != before
+      return editMember("resources", of: &spec, PodDefaults.canonicalize) || spec != before
     }
   }
 
@@ -82,10 +82,10 @@ extension Defaults {
     }
   }
 
-  static func persistentVolume(_ object: inout JSONObject) {
-    DefaultRows.persistentVolume.apply(to: &object)
-    edit("spec", of: &object) { spec in
-      edit("capacity", of: &spec, Quantities.canonicalize)
+  static func defaultPersistentVolume(_ object: inout JSONObject) {
+    ConstantDefaults.persistentVolume.apply(to: &object)
+    editMember("spec", of: &object) { spec in
+      editMember("capacity", of: &spec, Quantities.canonicalize)
     }
   }
 }
@@ -121,10 +121,10 @@ public enum ClaimResizeAdmission {
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {
     let (claim, old) = (CoreV1.PersistentVolumeClaim(claim), CoreV1.PersistentVolumeClaim(old))
-    func size(_ claim: CoreV1.PersistentVolumeClaim) -> Quantity {
+    func requestedStorage(_ claim: CoreV1.PersistentVolumeClaim) -> Quantity {
       claim.spec.resources.requests["storage"] ?? .zero
     }
-    guard size(claim) > size(old) else { return nil }
+    guard requestedStorage(claim) > requestedStorage(old) else { return nil }
     guard old.status.phase == "Bound" else {
       return "Only bound persistent volume claims can be expanded"
     }

@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 
 /// The constant defaults of the workload kinds other than Deployments and ReplicaSets.
-extension DefaultRows {
+extension ConstantDefaults {
   private static let template = """
     spec.template = {}
     spec.template.metadata = {}
@@ -97,56 +97,56 @@ extension DefaultRows {
 
 /// The workload defaults that depend on other fields.
 extension Defaults {
-  static func daemonSet(_ object: inout JSONObject) {
-    DefaultRows.daemonSet.apply(to: &object)
-    rolling("updateStrategy", of: &object, DefaultRows.daemonSetRolling)
-    template(of: &object)
+  static func defaultDaemonSet(_ object: inout JSONObject) {
+    ConstantDefaults.daemonSet.apply(to: &object)
+    defaultRollingUpdate("updateStrategy", of: &object, ConstantDefaults.daemonSetRolling)
+    defaultTemplate(of: &object)
   }
 
-  static func statefulSet(_ object: inout JSONObject) {
+  static func defaultStatefulSet(_ object: inout JSONObject) {
     let strategy = AppsV1.StatefulSet(object).spec.updateStrategy
-    DefaultRows.statefulSet.apply(to: &object)
+    ConstantDefaults.statefulSet.apply(to: &object)
     // Unlike other workloads, a StatefulSet with an explicit type gets no `rollingUpdate`.
     if strategy.type.isEmpty || strategy.rollingUpdate != nil {
-      rolling("updateStrategy", of: &object, DefaultRows.statefulSetRolling)
+      defaultRollingUpdate("updateStrategy", of: &object, ConstantDefaults.statefulSetRolling)
     }
-    template(of: &object)
+    defaultTemplate(of: &object)
   }
 
-  private static func rolling(
+  private static func defaultRollingUpdate(
     _ field: String, of object: inout JSONObject, _ rows: DefaultsTree
   ) {
-    edit("spec", of: &object) { spec in
-      edit(field, of: &spec) { strategy in
+    editMember("spec", of: &object) { spec in
+      editMember(field, of: &spec) { strategy in
         strategy["type"] == "RollingUpdate" && rows.apply(to: &strategy)
       }
     }
   }
 
   /// A ReplicationController's selector and labels default to its template's labels.
-  static func replicationController(_ object: inout JSONObject) {
-    DefaultRows.replicationController.apply(to: &object)
+  static func defaultReplicationController(_ object: inout JSONObject) {
+    ConstantDefaults.replicationController.apply(to: &object)
     let labels = AnyKind.Workload(object).spec.template.metadata.labels
     if !labels.isEmpty {
       if object["spec"]?["selector"]?.object?.isEmpty ?? true {
-        object.edit("spec") { $0["selector"] = labels.value }
+        object.editMember("spec") { $0["selector"] = labels.value }
       }
       if object.metadata.labels.isEmpty { object.metadata.labels = labels }
     }
-    template(of: &object)
+    defaultTemplate(of: &object)
   }
 
-  static func podTemplate(_ object: inout JSONObject) {
-    DefaultRows.podTemplate.apply(to: &object)
-    edit("template", of: &object) { template in edit("spec", of: &template, podSpec) }
+  static func defaultPodTemplate(_ object: inout JSONObject) {
+    ConstantDefaults.podTemplate.apply(to: &object)
+    editMember("template", of: &object) { template in editMember("spec", of: &template, defaultPodSpec) }
   }
 
   // MARK: - Jobs
 
-  static func job(_ object: inout JSONObject) {
-    DefaultRows.job.apply(to: &object)
+  static func defaultJob(_ object: inout JSONObject) {
+    ConstantDefaults.job.apply(to: &object)
     setJobCounts(&object[as: BatchV1.Job.self].spec)
-    template(of: &object)
+    defaultTemplate(of: &object)
   }
 
   /// Sets the default counts. Without `completions` and `parallelism`, a Job runs one pod.
@@ -163,26 +163,26 @@ extension Defaults {
     }
   }
 
-  static func cronJob(_ object: inout JSONObject) {
-    DefaultRows.cronJob.apply(to: &object)
-    edit("spec", of: &object) { spec in
-      edit("jobTemplate", of: &spec) { jobs in edit("spec", of: &jobs, templateOfSpec) }
+  static func defaultCronJob(_ object: inout JSONObject) {
+    ConstantDefaults.cronJob.apply(to: &object)
+    editMember("spec", of: &object) { spec in
+      editMember("jobTemplate", of: &spec) { jobs in editMember("spec", of: &jobs, defaultTemplateInSpec) }
     }
   }
 
   // MARK: - Autoscaling
 
-  static func horizontalPodAutoscaler(_ object: inout JSONObject) {
-    DefaultRows.horizontalPodAutoscaler.apply(to: &object)
-    edit("spec", of: &object) { spec in
+  static func defaultHorizontalPodAutoscaler(_ object: inout JSONObject) {
+    ConstantDefaults.horizontalPodAutoscaler.apply(to: &object)
+    editMember("spec", of: &object) { spec in
       var isChanged = false
       if (spec["metrics"]?.array ?? []).isEmpty {
         spec["metrics"] = averageCPU
         isChanged = true
       }
-      let isFilled = edit("behavior", of: &spec) { behavior in
-        let isUp = rules("scaleUp", of: &behavior, scaleUpDefaults)
-        return rules("scaleDown", of: &behavior, scaleDownDefaults) || isUp
+      let isFilled = editMember("behavior", of: &spec) { behavior in
+        let isUp = defaultScalingRules("scaleUp", of: &behavior, scaleUpDefaults)
+        return defaultScalingRules("scaleDown", of: &behavior, scaleDownDefaults) || isUp
       }
       return isFilled || isChanged
     }
@@ -212,7 +212,7 @@ extension Defaults {
   ])
 
   /// Fills in the missing fields of the scaling rules for one direction.
-  private static func rules(
+  private static func defaultScalingRules(
     _ field: String, of behavior: inout JSONObject, _ defaults: JSONObject
   ) -> Bool {
     var rules = behavior[field]?.object ?? JSONObject()

@@ -42,15 +42,15 @@ public enum IngressClasses {
   }
 
   /// The annotation is older than the field, and Kubernetes gives it precedence.
-  public static func name(in ingress: JSONObject) -> String? {
+  public static func className(in ingress: JSONObject) -> String? {
     ingress.metadata.annotations["kubernetes.io/ingress.class"]
       ?? NetworkingV1.Ingress(ingress).spec.ingressClassName
   }
 
   /// Returns the class of an Ingress. One that names no class, because it predates the default
   /// class, still belongs to the default class.
-  public static func find(for ingress: JSONObject, in view: ClusterView) -> StoredObject? {
-    if let name = name(in: ingress) { return view[ObjectKey(kind, name: name)] }
+  public static func findClass(for ingress: JSONObject, in view: ClusterView) -> StoredObject? {
+    if let name = className(in: ingress) { return view[ObjectKey(kind, name: name)] }
     return view.objects(kind).filter { $0.meta.annotations[defaultClassAnnotation] == "true" }
       .max { $0.createRevision < $1.createRevision }
   }

@@ -8,7 +8,7 @@ public import Objects
 public struct NginxAnnotations {
   /// The filters, in the order in which they run.
   public private(set) var filters: [RouteFilter] = []
-  public private(set) var upstream = IngressPolicy.Upstream()
+  public private(set) var upstream = IngressPolicy.UpstreamSettings()
   public private(set) var passwords: (secret: ObjectKey, isMap: Bool)?
   /// The scheme, host and port of the authentication service.
   public private(set) var authServer: URL?
@@ -32,35 +32,35 @@ public struct NginxAnnotations {
   init(of ingress: JSONObject) {
     let meta = ObjectMeta(of: ingress)
     reader = AnnotationReader(annotations: meta.annotations)
-    let clients = clientFilters()
-    let logins = [basicAuth(in: meta.namespace), externalAuth(NetworkingV1.Ingress(ingress).spec)]
+    let clients = readSourceRangeFilters()
+    let logins = [readBasicAuth(in: meta.namespace), readExternalAuth(NetworkingV1.Ingress(ingress).spec)]
     readBackendTLS(in: meta.namespace)
-    isCanary = reader.flag("canary") == true
+    isCanary = reader.readBool("canary") == true
     securityErrors = exchange(&reader.errors, with: [])
     // A browser sends no credentials with a preflight request, so CORS precedes authentication.
-    filters = clients + ([cors(), bodyLimit()] + logins).compactMap(\.self)
+    filters = clients + ([readCORS(), readBodyLimit()] + logins).compactMap(\.self)
     readRedirects()
     readForwarding()
     readAffinity()
-    logsAccess = reader.flag("enable-access-log")
+    logsAccess = reader.readBool("enable-access-log")
   }
 
   // MARK: - Security
 
-  private mutating func clientFilters() -> [RouteFilter] {
+  private mutating func readSourceRangeFilters() -> [RouteFilter] {
     ["denylist", "allowlist", "whitelist"].compactMap { name in
-      let ranges = reader.list("\(name)-source-range", of: "IP addresses or CIDRs") {
+      let ranges = reader.readList("\(name)-source-range", of: "IP addresses or CIDRs") {
         IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
       }
-      return ranges.map { .clients($0, areAllowed: name != "denylist") }
+      return ranges.map { .restrictClients($0, areAllowed: name != "denylist") }
     }
   }
 
-  private mutating func basicAuth(in namespace: String) -> RouteFilter? {
-    let type = reader.choice("auth-type", ["basic"])
-    let secret = reader.secret("auth-secret", in: namespace)
-    let format = reader.choice("auth-secret-type", ["auth-file", "auth-map"])
-    let realm = reader.text("auth-realm")
+  private mutating func readBasicAuth(in namespace: String) -> RouteFilter? {
+    let type = reader.readChoice("auth-type", ["basic"])
+    let secret = reader.readSecretReference("auth-secret", in: namespace)
+    let format = reader.readChoice("auth-secret-type", ["auth-file", "auth-map"])
+    let realm = reader.readText("auth-realm")
     if (type == nil) != (secret == nil) {
       reader.errors.append(
         "\(AnnotationReader.prefix)auth-type and auth-secret must be set together")
@@ -69,36 +69,36 @@ public struct NginxAnnotations {
     return type.map { _ in .basicAuth(realm: realm ?? "Authentication required") }
   }
 
-  private mutating func externalAuth(_ spec: NetworkingV1.IngressSpec) -> RouteFilter? {
-    guard let url = reader.template("auth-url") else { return nil }
+  private mutating func readExternalAuth(_ spec: NetworkingV1.IngressSpec) -> RouteFilter? {
+    guard let url = reader.readURLTemplate("auth-url") else { return nil }
     // With a wildcard, the client could choose the server that authenticates it.
     let hasFixedHosts =
       spec.defaultBackend == nil && !spec.rules.map(\.host).contains(where: HostScope.isPattern)
-    authServer = reader.value(
+    authServer = reader.readValue(
       "auth-url",
       "an http:// or https:// URL; its host can be $host only if every rule has an exact host"
     ) {
       guard $0.hasPrefix("http://") || $0.hasPrefix("https://"), !$0.contains("#"),
         let parsed = try? URL($0),
-        parsed.host == "$host" ? hasFixedHosts : IngressRoute.isHost(parsed.host)
+        parsed.host == "$host" ? hasFixedHosts : IngressRoute.isValidHost(parsed.host)
       else { return nil }
       return parsed
     }
     let parameter =
-      reader.text("auth-signin-redirect-param", "a parameter name") {
+      reader.readText("auth-signin-redirect-param", "a parameter name") {
         PercentEncoding.encoded($0) == $0
       } ?? "rd"
-    var signIn = reader.template("auth-signin")
+    var signIn = reader.readURLTemplate("auth-signin")
     if let page = signIn, !page.contains(bytes: "?\(parameter)="),
       !page.contains(bytes: "&\(parameter)=")
     {
       signIn =
         "\(page)\(page.contains("?") ? "&" : "?")\(parameter)=$scheme://$http_host$escaped_request_uri"
     }
-    let headers = reader.list("auth-response-headers", of: "header names") {
+    let headers = reader.readList("auth-response-headers", of: "header names") {
       RouteFilter.isEditable(header: $0) ? $0.lowercased() : nil
     }
-    let method = reader.choice("auth-method", ["GET", "HEAD", "POST"]) ?? "GET"
+    let method = reader.readChoice("auth-method", ["GET", "HEAD", "POST"]) ?? "GET"
     return .externalAuth(url: url, method: method, signIn: signIn, copying: headers ?? [])
   }
 
@@ -106,12 +106,12 @@ public struct NginxAnnotations {
     let schemes: [String: IngressRoute.Scheme] = [
       "HTTP": .http, "AUTO_HTTP": .http, "HTTPS": .https, "GRPC": .h2c, "GRPCS": .h2,
     ]
-    backendScheme = reader.choice("backend-protocol", schemes.keys.sorted()).flatMap { schemes[$0] }
-    let verifies = reader.flag("proxy-ssl-verify") == true
-    backendTLS = reader.secret("proxy-ssl-secret", in: namespace).map { ($0, verifies) }
-    serverName = reader.text("proxy-ssl-name", "a host name", where: IngressRoute.isHost)
+    backendScheme = reader.readChoice("backend-protocol", schemes.keys.sorted()).flatMap { schemes[$0] }
+    let verifies = reader.readBool("proxy-ssl-verify") == true
+    backendTLS = reader.readSecretReference("proxy-ssl-secret", in: namespace).map { ($0, verifies) }
+    serverName = reader.readText("proxy-ssl-name", "a host name", where: IngressRoute.isValidHost)
     // The server name is always sent.
-    _ = reader.flag("proxy-ssl-server-name")
+    _ = reader.readBool("proxy-ssl-server-name")
     if verifies, backendTLS == nil || ![.https, .h2].contains(backendScheme) {
       reader.errors.append(
         "\(AnnotationReader.prefix)proxy-ssl-verify requires proxy-ssl-secret, and backend-protocol HTTPS or GRPCS"
@@ -121,24 +121,24 @@ public struct NginxAnnotations {
 
   // MARK: - Other filters
 
-  private mutating func cors() -> RouteFilter? {
-    guard reader.flag("enable-cors") == true else { return nil }
+  private mutating func readCORS() -> RouteFilter? {
+    guard reader.readBool("enable-cors") == true else { return nil }
     let errorCount = reader.errors.count
-    func tokens(_ name: String) -> String? {
-      reader.list(name, of: "names") { RouteFilter.isToken($0) ? $0 : nil }?.joined(separator: ", ")
+    func readTokenList(_ name: String) -> String? {
+      reader.readList(name, of: "names") { RouteFilter.isHTTPToken($0) ? $0 : nil }?.joined(separator: ", ")
     }
-    let origins = reader.list("cors-allow-origin", of: "origins such as https://example.com") {
+    let origins = reader.readList("cors-allow-origin", of: "origins such as https://example.com") {
       $0 == "*" || (try? URL($0))?.target == "/" ? ($0.removingSuffix("/") ?? $0).lowercased() : nil
     }
     let defaultHeaders =
       "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,"
       + "Content-Type,Range,Authorization"
     let headers: [(String, String?)] = [
-      ("allow-methods", tokens("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"),
-      ("allow-headers", tokens("cors-allow-headers") ?? defaultHeaders),
-      ("expose-headers", tokens("cors-expose-headers")),
-      ("allow-credentials", reader.flag("cors-allow-credentials") == false ? nil : "true"),
-      ("max-age", String(reader.number("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),
+      ("allow-methods", readTokenList("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"),
+      ("allow-headers", readTokenList("cors-allow-headers") ?? defaultHeaders),
+      ("expose-headers", readTokenList("cors-expose-headers")),
+      ("allow-credentials", reader.readBool("cors-allow-credentials") == false ? nil : "true"),
+      ("max-age", String(reader.readInteger("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),
     ]
     // The defaults allow more than the invalid value was meant to.
     guard reader.errors.count == errorCount else { return nil }
@@ -147,8 +147,8 @@ public struct NginxAnnotations {
       headers: headers.compactMap { name, value in value.map { ("access-control-\(name)", $0) } })
   }
 
-  private mutating func bodyLimit() -> RouteFilter? {
-    let bytes = reader.value("proxy-body-size", "a size such as 8m") { text -> Int64? in
+  private mutating func readBodyLimit() -> RouteFilter? {
+    let bytes = reader.readValue("proxy-body-size", "a size such as 8m") { text -> Int64? in
       guard let shift = ["k": 10, "m": 20, "g": 30][text.suffix(1).lowercased()] else {
         return Int64(text).flatMap { $0 >= 0 ? $0 : nil }
       }
@@ -161,55 +161,55 @@ public struct NginxAnnotations {
 
   private mutating func readRedirects() {
     for (name, status) in [("temporal-redirect", Int64(302)), ("permanent-redirect", 301)] {
-      guard let location = reader.template(name) else { continue }
+      guard let location = reader.readURLTemplate(name) else { continue }
       filters.append(
-        .redirect(to: location, status: reader.number("\(name)-code", in: 300...308) ?? status))
+        .redirect(to: location, status: reader.readInteger("\(name)-code", in: 300...308) ?? status))
     }
-    let root = reader.text("app-root", "a path") {
+    let root = reader.readText("app-root", "a path") {
       $0.hasPrefix(bytes: "/") && !$0.contains(byte: "$")
     }
     if let root, root != "/" {
       filters.append(.redirect(to: "$scheme://$http_host" + root, status: 302, path: "/"))
     }
-    redirectsWWW = reader.flag("from-to-www-redirect") == true
+    redirectsWWW = reader.readBool("from-to-www-redirect") == true
   }
 
   private mutating func readForwarding() {
-    rewriteTarget = reader.template("rewrite-target")
-    usesPatterns = reader.flag("use-regex") == true
-    let host = reader.text("upstream-vhost", "a host name") {
+    rewriteTarget = reader.readURLTemplate("rewrite-target")
+    usesPatterns = reader.readBool("use-regex") == true
+    let host = reader.readText("upstream-vhost", "a host name") {
       !$0.contains(byte: "$") && (try? URL("http://" + $0))?.path == ""
     }
-    if let host { filters.append(.header(.set, "host", host)) }
-    if let prefix = reader.text("x-forwarded-prefix", "a path", where: { !$0.contains(byte: "$") })
+    if let host { filters.append(.editHeader(.set, "host", host)) }
+    if let prefix = reader.readText("x-forwarded-prefix", "a path", where: { !$0.contains(byte: "$") })
     {
-      filters.append(.header(.set, "x-forwarded-prefix", prefix))
+      filters.append(.editHeader(.set, "x-forwarded-prefix", prefix))
     }
-    upstream.connectSeconds = reader.seconds("proxy-connect-timeout").map { UInt16(min($0, 75)) }
+    upstream.connectSeconds = reader.readSeconds("proxy-connect-timeout").map { UInt16(min($0, 75)) }
     // haproxy has one timeout for both directions.
-    let timeouts = ["read", "send"].compactMap { reader.seconds("proxy-\($0)-timeout") }
+    let timeouts = ["read", "send"].compactMap { reader.readSeconds("proxy-\($0)-timeout") }
     if let seconds = timeouts.max() { filters.append(.timeout(milliseconds: seconds * 1000)) }
   }
 
   private mutating func readAffinity() {
-    guard reader.choice("affinity", ["cookie"]) != nil else { return }
-    func attribute(_ name: String) -> String? {
-      reader.text("session-cookie-\(name)", "text without a semicolon") { !$0.contains(byte: ";") }
+    guard reader.readChoice("affinity", ["cookie"]) != nil else { return }
+    func readCookieAttribute(_ name: String) -> String? {
+      reader.readText("session-cookie-\(name)", "text without a semicolon") { !$0.contains(byte: ";") }
     }
-    _ = reader.choice("affinity-mode", ["persistent"])
-    let ages = ["max-age", "expires"].compactMap { reader.seconds("session-cookie-\($0)") }
+    _ = reader.readChoice("affinity-mode", ["persistent"])
+    let ages = ["max-age", "expires"].compactMap { reader.readSeconds("session-cookie-\($0)") }
     let attributes = [
-      ages.first.map { "; Max-Age=\($0)" }, attribute("domain").map { "; Domain=\($0)" },
-      reader.choice("session-cookie-samesite", ["None", "Lax", "Strict"]).map {
+      ages.first.map { "; Max-Age=\($0)" }, readCookieAttribute("domain").map { "; Domain=\($0)" },
+      reader.readChoice("session-cookie-samesite", ["None", "Lax", "Strict"]).map {
         "; SameSite=\($0)"
       },
-      reader.flag("session-cookie-secure") == true ? "; Secure" : nil,
+      reader.readBool("session-cookie-secure") == true ? "; Secure" : nil,
     ]
-    let name = reader.text("session-cookie-name", "a cookie name", where: RouteFilter.isToken)
+    let name = reader.readText("session-cookie-name", "a cookie name", where: RouteFilter.isHTTPToken)
     upstream.isSticky = true
     filters.append(
-      .affinity(
-        cookie: name ?? "INGRESSCOOKIE", path: attribute("path"),
+      .sessionAffinity(
+        cookie: name ?? "INGRESSCOOKIE", path: readCookieAttribute("path"),
         attributes: attributes.compactMap(\.self).joined()))
   }
 }

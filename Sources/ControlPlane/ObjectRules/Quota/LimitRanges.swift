@@ -5,8 +5,8 @@ public import ReconcilerKit
 
 /// Admission by the LimitRanges of a namespace (plugin LimitRanger): default requests and limits
 /// for pods, and their allowed ranges.
-public enum LimitRanges {
-  private static func limits(
+public enum LimitRangeAdmission {
+  private static func limitItems(
     of type: String, in namespace: String, _ view: ClusterView
   ) -> [CoreV1.LimitRangeItem] {
     view.objects(.limitRange, in: namespace).flatMap { CoreV1.LimitRange($0).spec.limits }
@@ -17,7 +17,7 @@ public enum LimitRanges {
 
   /// Sets the default requests and limits on each container of a new pod.
   static func applyDefaults(_ pod: inout CoreV1.Pod, in view: ClusterView) {
-    let limits = limits(of: "Container", in: pod.metadata.namespace, view)
+    let limits = limitItems(of: "Container", in: pod.metadata.namespace, view)
     guard !limits.isEmpty else { return }
     var notes: [String] = []
     // The notes become an annotation. Validation rejects the pod long before they reach this size.
@@ -65,23 +65,23 @@ public enum LimitRanges {
     var violations: [String] = []
     if kind == .pod {
       let spec = CoreV1.Pod(object).spec
-      for limit in limits(of: "Container", in: namespace, view) {
+      for limit in limitItems(of: "Container", in: namespace, view) {
         for container in spec.containers + spec.initContainers where violations.count < 256 {
           violations += boundViolations(
             limit, requests: ResourceSums(container.resources.requests),
             limits: ResourceSums(container.resources.limits))
         }
       }
-      let ofPods = limits(of: "Pod", in: namespace, view)
+      let ofPods = limitItems(of: "Pod", in: namespace, view)
       if !ofPods.isEmpty {
-        let sums = PodSums(spec)
+        let sums = PodResourceTotals(spec)
         for limit in ofPods {
           violations += boundViolations(limit, requests: sums.requests, limits: sums.limits)
         }
       }
     } else if kind == .persistentVolumeClaim {
       let requests = ResourceSums(CoreV1.PersistentVolumeClaim(object).spec.resources.requests)
-      for limit in limits(of: "PersistentVolumeClaim", in: namespace, view) {
+      for limit in limitItems(of: "PersistentVolumeClaim", in: namespace, view) {
         violations += claimViolations(limit, requests)
       }
     }
@@ -147,11 +147,11 @@ public enum LimitRanges {
     }
     let provided = Double(limit.milliValue) / Double(request.milliValue)
     guard provided > Double(bound.milliValue) / 1000 else { return [] }
-    return ["\(rule), but provided ratio is \(sixDigits(provided))"]
+    return ["\(rule), but provided ratio is \(formatSixDecimals(provided))"]
   }
 
   /// Formats a value like Go's `%f`. Values of 1e13 or more are formatted as `+Inf`.
-  private static func sixDigits(_ value: Double) -> String {
+  private static func formatSixDecimals(_ value: Double) -> String {
     guard value.isFinite, value < 1e13 else { return "+Inf" }
     let millionths = UInt64((value * 1_000_000).rounded(.toNearestOrEven))
     let fraction = String(millionths % 1_000_000)

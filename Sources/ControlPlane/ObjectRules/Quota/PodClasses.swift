@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 /// Admission of new pods by the classes that they name (plugins Priority and RuntimeClass).
-public enum PodClasses {
+public enum PodClassAdmission {
   /// The built-in priority classes, which are valid even before they are stored.
   public static let system: [(name: String, value: Int64, description: String)] = [
     (
@@ -68,7 +68,7 @@ public enum PodClasses {
   // MARK: - RuntimeClass
 
   /// Applies the pod's RuntimeClass: its overhead, node selector and tolerations.
-  static func setRuntime(_ pod: inout CoreV1.Pod, in view: ClusterView) -> Rejection? {
+  static func applyRuntimeClass(_ pod: inout CoreV1.Pod, in view: ClusterView) -> Rejection? {
     let podName = pod.metadata.name
     func rejection(_ reason: String) -> Rejection {
       .forbidden(.pod, name: podName, reason: "pod rejected: \(reason)")
@@ -89,7 +89,7 @@ public enum PodClasses {
     let scheduling = runtimeClass.scheduling ?? .empty
     var selector = spec.nodeSelector
     for (label, value) in scheduling.nodeSelector.entries {
-      guard selector[label]?.hasBytes(of: value) ?? true else {
+      guard selector[label]?.hasSameBytes(of: value) ?? true else {
         return rejection("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
       }
       selector[label] = value

@@ -32,7 +32,7 @@ struct Quota {
   }
 
   /// Returns the limited resources that objects of a kind can use.
-  func names(of kind: Kind) -> [String] {
+  func limitedResources(of kind: Kind) -> [String] {
     hard.names.filter { QuotaUsage.canUse(kind, $0) }
   }
 
@@ -41,14 +41,14 @@ struct Quota {
 
   /// Whether the quota applies to the object: it limits a resource that the object can use, and all
   /// of its scopes match.
-  func limits(_ json: JSONObject, _ kind: Kind) -> Bool {
-    guard !names(of: kind).isEmpty else { return false }
-    return scopes.allSatisfy { Self.isWithin($0, json, kind) }
+  func appliesTo(_ json: JSONObject, _ kind: Kind) -> Bool {
+    guard !limitedResources(of: kind).isEmpty else { return false }
+    return scopes.allSatisfy { Self.isInScope($0, json, kind) }
       && selectors.allSatisfy { Self.isSelected(by: $0, json, kind) }
   }
 
   /// Whether the object is in a scope. Only pods and claims can be.
-  private static func isWithin(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
+  private static func isInScope(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
     if let names = classNames(for: scope, json, kind) { return !names.isEmpty }
     guard kind == .pod else { return false }
     let spec = CoreV1.Pod(json).spec
@@ -96,7 +96,7 @@ struct Quota {
     by expression: CoreV1.ScopedResourceSelectorRequirement, _ json: JSONObject, _ kind: Kind
   ) -> Bool {
     let scope = expression.scopeName
-    guard let names = classNames(for: scope, json, kind) else { return isWithin(scope, json, kind) }
+    guard let names = classNames(for: scope, json, kind) else { return isInScope(scope, json, kind) }
     let values = expression.values
     switch expression.operator {
     case "In": return (names.isEmpty ? [""] : names).contains(where: values.contains)
@@ -112,17 +112,17 @@ struct Quota {
   /// Returns the kinds that can use any of these resources.
   static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
     kinds.filter { kind in
-      QuotaUsage.counts(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
+      QuotaUsage.isCounted(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
     }
   }
 
   /// Returns the quota usage of the view's objects of one kind.
   func usage(of kind: Kind, in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
-    let names = Set(names(of: kind))
+    let names = Set(limitedResources(of: kind))
     for other in view.objects(kind, in: object.objectKey?.namespace)
-    where limits(other.json, kind) {
-      sums.add(QuotaUsage.of(other.json, kind).filtered(names.contains))
+    where appliesTo(other.json, kind) {
+      sums.add(QuotaUsage.usage(other.json, kind).filtered(names.contains))
     }
     return sums
   }
@@ -136,9 +136,9 @@ struct Quota {
       let unreadable = view.unreadableObjects(kind, in: object.objectKey?.namespace)
       guard !unreadable.isEmpty else { continue }
       // Unreadable objects are counted. Their other usage is unknown, so none is released.
-      let each = QuotaUsage.of(JSONObject(), kind)
+      let each = QuotaUsage.usage(JSONObject(), kind)
       for _ in unreadable { sums.add(each) }
-      sums.raise(to: used.filtered { each[$0] == nil && QuotaUsage.canUse(kind, $0) })
+      sums.formMaximum(to: used.filtered { each[$0] == nil && QuotaUsage.canUse(kind, $0) })
     }
     return sums.filtered { hard[$0] != nil }
   }

@@ -29,23 +29,23 @@ public struct QuotaAdmission {
     kind == .service || kind == .persistentVolumeClaim || kind == .pod
   }
 
-  public func charge(into transaction: inout ObjectTransaction) throws(Rejection) {
+  public func addUsageUpdates(into transaction: inout ObjectTransaction) throws(Rejection) {
     let namespace = object.metadata.namespace
-    guard QuotaUsage.counts(kind), !namespace.isEmpty else { return }
+    guard QuotaUsage.isCounted(kind), !namespace.isEmpty else { return }
     let all = Quota.all(in: namespace, view)
     guard !all.isEmpty else { return }
-    let quotas = all.filter { $0.limits(object, kind) }
+    let quotas = all.filter { $0.appliesTo(object, kind) }
     guard !quotas.isEmpty else { return }
     for quota in quotas {
-      if let missing = unspecified(by: quota) {
+      if let missing = unspecifiedResourcesMessage(by: quota) {
         throw forbidden("failed quota: \(quota.name): must specify \(missing)")
       }
     }
-    let (usage, oldUsage) = (QuotaUsage.of(object, kind), old.map { QuotaUsage.of($0, kind) })
+    let (usage, oldUsage) = (QuotaUsage.usage(object, kind), old.map { QuotaUsage.usage($0, kind) })
     let charges = quotas.map { quota -> (Quota, ResourceSums) in
       var delta = usage
       // An update can move the object into the quota's scope.
-      if let old, let oldUsage, quota.limits(old, kind) { delta.subtract(oldUsage) }
+      if let old, let oldUsage, quota.appliesTo(old, kind) { delta.subtract(oldUsage) }
       return (quota, delta.filtered { quota.hard[$0] != nil && delta[$0]?.isZero == false })
     }.filter { !$0.1.names.isEmpty }
     guard charges.count <= Self.chargesMax else {
@@ -55,7 +55,7 @@ public struct QuotaAdmission {
     }
     for (quota, requested) in charges {
       var used = quota.used
-      try check(requested, used, quota)
+      try checkLimits(requested, used, quota)
       guard let key = quota.object.objectKey else { continue }
       used.add(requested)
       var json = quota.object.json
@@ -88,7 +88,7 @@ public struct QuotaAdmission {
   }
 
   /// Throws if the requested usage exceeds a limit. Only increases are checked.
-  private func check(
+  private func checkLimits(
     _ requested: ResourceSums, _ used: ResourceSums, _ quota: Quota
   ) throws(Rejection) {
     // As in Kubernetes, a resource is not limited until its usage has been counted.
@@ -119,9 +119,9 @@ public struct QuotaAdmission {
 
   /// Lists the containers that do not specify a resource that the quota limits, such as `cpu for:
   /// c; memory for: c,d`.
-  private func unspecified(by quota: Quota) -> String? {
+  private func unspecifiedResourcesMessage(by quota: Quota) -> String? {
     let spec = CoreV1.Pod(object).spec
-    guard kind == .pod, !PodSums.hasOwnResources(spec) else { return nil }
+    guard kind == .pod, !PodResourceTotals.hasPodLevelResources(spec) else { return nil }
     let needed = quota.enforced.names.filter(Self.requiredResources.contains)
     guard !needed.isEmpty else { return nil }
     let containers = spec.containers + spec.initContainers

@@ -10,17 +10,17 @@ enum QuotaUsage {
   ]
 
   /// Returns the name of the object count resource for a kind, such as `count/deployments.apps`.
-  static func count(of kind: Kind) -> String {
+  static func countResourceName(of kind: Kind) -> String {
     kind.group.isEmpty ? "count/\(kind.plural)" : "count/\(kind.plural).\(kind.group)"
   }
 
   /// Whether quotas count this kind. Events are not counted, because they expire.
-  static func counts(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
+  static func isCounted(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
 
-  static func of(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
+  static func usage(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
     var sums = ResourceSums()
-    guard counts(kind) else { return sums }
-    sums[count(of: kind)] = Quantity(1)
+    guard isCounted(kind) else { return sums }
+    sums[countResourceName(of: kind)] = Quantity(1)
     if kind.group.isEmpty, namedKinds.contains(kind.plural) { sums[kind.plural] = Quantity(1) }
     switch kind {
     case .pod: addPod(CoreV1.Pod(object), to: &sums)
@@ -37,7 +37,7 @@ enum QuotaUsage {
     let phase = pod.status.phase
     guard phase != "Succeeded", phase != "Failed" else { return }
     sums["pods"] = Quantity(1)
-    let requested = PodSums(pod.spec)
+    let requested = PodResourceTotals(pod.spec)
     for name in requested.requests.names {
       guard let amount = requested.requests[name] else { continue }
       if ["cpu", "memory", "ephemeral-storage"].contains(name) || ResourceNames.isHugePages(name) {
@@ -88,7 +88,7 @@ enum QuotaUsage {
         var one = ResourceSums()
         one[option.deviceClassName + devicesSuffix] = Quantity(
           option.allocationMode == "All" ? 32 : option.count)
-        most.raise(to: one)
+        most.formMaximum(to: one)
       }
       sums.add(most)
     }
@@ -103,7 +103,7 @@ enum QuotaUsage {
 
   /// Whether objects of the kind can use this quota resource.
   static func canUse(_ kind: Kind, _ name: String) -> Bool {
-    if name == count(of: kind) { return true }
+    if name == countResourceName(of: kind) { return true }
     switch kind {
     case .pod:
       if podNames.contains(name) || name.hasPrefix("hugepages-") { return true }

@@ -43,7 +43,7 @@ struct ResourceSums: Equatable, Sendable {
   }
 
   /// Sets each amount to the larger of the two.
-  mutating func raise(to other: ResourceSums) {
+  mutating func formMaximum(to other: ResourceSums) {
     for name in other.names {
       guard let amount = other[name] else { continue }
       amounts[name] = amounts[name].map { max($0, amount) } ?? amount
@@ -70,14 +70,14 @@ struct ResourceSums: Equatable, Sendable {
 
 /// The total requests and limits of a pod (component-helpers resource.PodRequests, PodLimits). Init
 /// containers run one at a time before the others, except for sidecars, which keep running.
-struct PodSums {
+struct PodResourceTotals {
   let requests: ResourceSums
   let limits: ResourceSums
 
   /// The resources for which `spec.resources` replaces the containers' sum.
   static let podLevel = ["cpu", "memory"]
 
-  static func hasOwnResources(_ spec: CoreV1.PodSpec) -> Bool {
+  static func hasPodLevelResources(_ spec: CoreV1.PodSpec) -> Bool {
     guard let resources = spec.resources else { return false }
     return podLevel.contains { resources.requests[$0] != nil || resources.limits[$0] != nil }
   }
@@ -88,7 +88,7 @@ struct PodSums {
   }
 
   private static func sum(_ field: String, _ spec: CoreV1.PodSpec) -> ResourceSums {
-    var sum = ofContainers(field, spec.value)
+    var sum = sumOfContainers(field, spec.value)
     let podResources = ResourceSums(spec.resources?.json[field])
     for name in podLevel where podResources[name] != nil { sum[name] = podResources[name] }
     let overhead = ResourceSums(spec.overhead)
@@ -97,7 +97,7 @@ struct PodSums {
     return sum
   }
 
-  static func ofContainers(_ field: String, _ spec: JSONValue?) -> ResourceSums {
+  static func sumOfContainers(_ field: String, _ spec: JSONValue?) -> ResourceSums {
     let spec = CoreV1.PodSpec(value: spec)
     var sum = ResourceSums()
     for container in spec.containers { sum.add(ResourceSums(container.resources.json[field])) }
@@ -113,10 +113,10 @@ struct PodSums {
         var during = ResourceSums()
         for name in amounts.names { during[name] = sidecars[name] }
         during.add(amounts)
-        peak.raise(to: during)
+        peak.formMaximum(to: during)
       }
     }
-    sum.raise(to: peak)
+    sum.formMaximum(to: peak)
     return sum
   }
 }

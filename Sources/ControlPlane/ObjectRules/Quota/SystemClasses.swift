@@ -2,8 +2,8 @@ public import JSON
 import Objects
 
 /// The priority classes that every cluster has.
-public enum SystemClasses {
-  public static let manifests: [(name: String, json: JSONObject)] = PodClasses.system.map { known in
+public enum SystemPriorityClasses {
+  public static let manifests: [(name: String, json: JSONObject)] = PodClassAdmission.system.map { known in
     (
       known.name,
       JSONObject([

@@ -10,9 +10,9 @@ public struct AddressLiteral: Sendable {
   private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
 
   public init?(_ text: String) {
-    if let bytes = Self.bytesV4(text.utf8[...]) {
+    if let bytes = Self.parseIPv4(text.utf8[...]) {
       self.init(ipv4: bytes)
-    } else if let bytes = Self.bytesV6(text.utf8[...]) {
+    } else if let bytes = Self.parseIPv6(text.utf8[...]) {
       self.init(ipv6: bytes)
     } else {
       return nil
@@ -76,14 +76,14 @@ public struct AddressLiteral: Sendable {
 
   // MARK: - Parsing
 
-  static func bytesV4(_ text: Substring.UTF8View) -> [UInt8]? {
+  static func parseIPv4(_ text: Substring.UTF8View) -> [UInt8]? {
     let parts = text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    let bytes = parts.compactMap { number($0, max: 255).map(UInt8.init) }
+    let bytes = parts.compactMap { parseDecimal($0, max: 255).map(UInt8.init) }
     return parts.count == 4 && bytes.count == 4 ? bytes : nil
   }
 
   /// Parses an unsigned decimal number, allowing leading zeros.
-  static func number(_ text: Substring.UTF8View, max: Int) -> Int? {
+  static func parseDecimal(_ text: Substring.UTF8View, max: Int) -> Int? {
     guard !text.isEmpty else { return nil }
     var value = 0
     for byte in text {
@@ -95,7 +95,7 @@ public struct AddressLiteral: Sendable {
   }
 
   /// RFC 4291 section 2.2.
-  static func bytesV6(_ text: Substring.UTF8View) -> [UInt8]? {
+  static func parseIPv6(_ text: Substring.UTF8View) -> [UInt8]? {
     let colon = UInt8(ascii: ":")
     var bytes: [UInt8] = []
     var gap: Int?
@@ -108,13 +108,13 @@ public struct AddressLiteral: Sendable {
       let digits = rest.prefix { $0 != colon }
       if digits.contains(UInt8(ascii: ".")) {
         guard bytes.count == 12 || gap != nil && bytes.count < 12, digits.endIndex == rest.endIndex,
-          let last = bytesV4(digits)
+          let last = parseIPv4(digits)
         else { return nil }
         bytes += last
         rest = rest[rest.endIndex...]
         break
       }
-      guard let group = group(digits) else { return nil }
+      guard let group = parseHexGroup(digits) else { return nil }
       bytes += [UInt8(group >> 8), UInt8(truncatingIfNeeded: group)]
       rest = rest[digits.endIndex...]
       if rest.isEmpty { break }
@@ -134,7 +134,7 @@ public struct AddressLiteral: Sendable {
     return Array(bytes[..<gap]) + zeros + Array(bytes[gap...])
   }
 
-  private static func group(_ digits: Substring.UTF8View) -> Int? {
+  private static func parseHexGroup(_ digits: Substring.UTF8View) -> Int? {
     guard !digits.isEmpty else { return nil }
     var value = 0
     for byte in digits {
@@ -158,7 +158,7 @@ extension AddressLiteral: Equatable {
 }
 
 /// A CIDR such as `10.9.8.0/24`, parsed like Go's netutils.ParseCIDRSloppy.
-public struct NetworkLiteral: Sendable {
+public struct CIDRLiteral: Sendable {
   /// The address as written, including any bits after the prefix.
   public let base: AddressLiteral
   /// The prefix length in bits.
@@ -172,11 +172,11 @@ public struct NetworkLiteral: Sendable {
     hasLeadingZeros =
       AddressLiteral.hasLeadingZeros(String(Substring(parts[0])))
       || parts[1].count > 1 && parts[1].first == UInt8(ascii: "0")
-    if let bytes = AddressLiteral.bytesV4(parts[0]) {
-      guard let length = AddressLiteral.number(parts[1], max: 32) else { return nil }
+    if let bytes = AddressLiteral.parseIPv4(parts[0]) {
+      guard let length = AddressLiteral.parseDecimal(parts[1], max: 32) else { return nil }
       (base, self.length) = (AddressLiteral(ipv4: bytes), length)
-    } else if let bytes = AddressLiteral.bytesV6(parts[0]) {
-      guard let length = AddressLiteral.number(parts[1], max: 128) else { return nil }
+    } else if let bytes = AddressLiteral.parseIPv6(parts[0]) {
+      guard let length = AddressLiteral.parseDecimal(parts[1], max: 128) else { return nil }
       base = AddressLiteral(ipv6: bytes)
       self.length = base.isMapped ? max(length - 96, 0) : length
     } else {

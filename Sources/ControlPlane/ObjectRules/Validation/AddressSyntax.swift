@@ -7,7 +7,7 @@ public enum AddressSyntax {
   static func isAddress(_ text: String) -> Bool { AddressLiteral(text) != nil }
 
   /// Whether the text is a CIDR such as `10.9.8.0/24` or `2001:db8::/64`.
-  static func isNetwork(_ text: String) -> Bool { NetworkLiteral(text) != nil }
+  static func isCIDR(_ text: String) -> Bool { CIDRLiteral(text) != nil }
 
   static let invalidAddressMessage = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
   static let invalidNetworkMessage =
@@ -24,8 +24,8 @@ public enum AddressSyntax {
   }
 
   /// Returns the validation errors for a CIDR in a new field.
-  static func networkErrors(_ text: String) -> [String] {
-    guard let network = NetworkLiteral(text) else { return [invalidNetworkMessage] }
+  static func cidrErrors(_ text: String) -> [String] {
+    guard let network = CIDRLiteral(text) else { return [invalidNetworkMessage] }
     if network.text == text { return [] }
     if network.hasLeadingZeros { return ["must not have leading 0s in IP or prefix length"] }
     if network.base.isMapped { return ["must not have an IPv4-mapped IPv6 address"] }
@@ -52,8 +52,8 @@ public enum AddressSyntax {
   }
 
   /// Returns the warnings for a non-canonical CIDR in a legacy field (GetWarningsForCIDR).
-  public static func networkWarnings(_ text: String, at path: String) -> [String] {
-    guard let network = NetworkLiteral(text), network.text != text else { return [] }
+  public static func cidrWarnings(_ text: String, at path: String) -> [String] {
+    guard let network = CIDRLiteral(text), network.text != text else { return [] }
     var warnings: [String] = []
     if network.base != network.first {
       let single = "\(network.base.text)/\(network.base.bytes.count * 8)"

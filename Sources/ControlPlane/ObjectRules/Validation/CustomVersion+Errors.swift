@@ -3,19 +3,19 @@ public import Objects
 public import ReconcilerKit
 public import Schemas
 
-extension CustomVersion {
+extension CustomKindVersion {
   /// Validates an updated object against the schema and the scale subresource. Violations in
   /// unchanged fields are only warnings.
   public func errors(
     in object: JSONObject, replacing old: JSONObject, statusOnly: Bool = false,
     _ notes: inout AdmissionNotes
   ) -> [FieldError] {
-    let (errors, warnings) = version.schema.check(object, replacing: old, statusOnly: statusOnly)
+    let (errors, warnings) = version.schema.validate(object, replacing: old, statusOnly: statusOnly)
     notes.warnings += warnings
     return errors + (version.scale?.errors(in: object) ?? [])
   }
 
   func errors(inNew object: JSONObject) -> [FieldError] {
-    version.schema.check(object, replacing: nil).errors + (version.scale?.errors(in: object) ?? [])
+    version.schema.validate(object, replacing: nil).errors + (version.scale?.errors(in: object) ?? [])
   }
 }

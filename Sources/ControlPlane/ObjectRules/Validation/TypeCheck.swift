@@ -13,7 +13,7 @@ public enum TypeCheck {
     else {
       preconditionFailure("the schema has no \(kind.name)")
     }
-    guard let problem = SchemaCheck.firstUndecodable(in: object, type: type) else { return }
+    guard let problem = SchemaValidator.firstDecodingProblem(in: object, type: type) else { return }
     throw .badRequest(
       "\(kind.name) in version \"\(kind.version)\" cannot be handled as a \(kind.name): "
         + problem.kubernetesText)

@@ -47,7 +47,7 @@ public enum Validation {
   /// metadata.
   public static func errors(
     in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules,
-    through subresource: Intent.Subresource
+    through subresource: WriteIntent.Subresource
   ) -> [FieldError] {
     var validator = Validator()
     validator.validateChangedMetadata(of: object, replacing: old, kind, rules)

@@ -19,7 +19,7 @@ extension Validator {
     guard parent != NetworkingV1.IPAddress(old).spec.parentRef else { return }
     report(
       .invalid, "spec.parentRef",
-      value: GoText.structure("networking.ParentReference", parent?.value),
+      value: GoStringFormatting.formatStruct("networking.ParentReference", parent?.value),
       "field is immutable")
   }
 
@@ -33,11 +33,11 @@ extension Validator {
       guard networks.count <= 2 else {
         return validator.report(
           .invalid, "cidrs",
-          value: GoText.structure("networking.ServiceCIDRSpec", spec.value),
+          value: GoStringFormatting.formatStruct("networking.ServiceCIDRSpec", spec.value),
           "may only hold up to 2 values")
       }
       validator.forEach("cidrs", spec.cidrs) {
-        $0.invalid(nil, $1, AddressSyntax.networkErrors($1))
+        $0.invalid(nil, $1, AddressSyntax.cidrErrors($1))
       }
       validator.validateOneOfEachFamily(
         "cidrs", networks, "may specify no more than one IP for",
@@ -51,7 +51,7 @@ extension Validator {
     let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
       return report(
-        .invalid, "spec.cidrs", value: GoText.list(networks), "field is immutable")
+        .invalid, "spec.cidrs", value: GoStringFormatting.formatList(networks), "field is immutable")
     }
     for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
       invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
@@ -62,11 +62,11 @@ extension Validator {
   mutating func validateOneOfEachFamily(
     _ field: String, _ texts: [String], _ detail: String, _ example: String = ""
   ) {
-    let networks = texts.compactMap(NetworkLiteral.init)
+    let networks = texts.compactMap(CIDRLiteral.init)
     guard texts.count > 1, networks.count == texts.count,
       texts.count > 2 || networks[0].base.isIPv4 == networks[1].base.isIPv4
     else { return }
-    report(.invalid, field, value: GoText.list(texts), "\(detail) each IP family\(example)")
+    report(.invalid, field, value: GoStringFormatting.formatList(texts), "\(detail) each IP family\(example)")
   }
 
   // MARK: - Status
@@ -109,7 +109,7 @@ extension Validator {
         report(
           .invalid, list,
           value: "[]core.\(list == "podIPs" ? "PodIP" : "HostIP")"
-            + "{\(addresses.map(GoText.quoted).joined(separator: ", "))}",
+            + "{\(addresses.map(GoStringFormatting.quoted).joined(separator: ", "))}",
           "may specify no more than one IP for each IP family")
       }
     }

@@ -19,7 +19,7 @@ extension Validator {
     else { return }
     let name = job.metadata.name
     let last = "\(name)-\(completions - 1)"
-    if !NameSyntax.validateLabel(last).isEmpty {
+    if !NameSyntax.validateDNSLabel(last).isEmpty {
       invalid("metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
     }
   }
@@ -44,7 +44,7 @@ extension Validator {
     if !isGenerated {
       report(
         .invalid, "spec.selector",
-        value: GoText.structure("v1.LabelSelector", selector.value),
+        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
         "`selector` not auto-generated")
     }
   }
@@ -91,7 +91,7 @@ extension Validator {
       validator.validateCompletionsUpdate(spec, replacing: before)
       if spec.selector != before.selector {
         validator.report(
-          .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec.selector?.value),
+          .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", spec.selector?.value),
           "field is immutable")
       }
       validator.validateJobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
@@ -145,7 +145,7 @@ extension Validator {
     guard template != before else { return }
     report(
       .invalid, "template",
-      value: GoText.structure("core.PodTemplateSpec", updated.value),
+      value: GoStringFormatting.formatStruct("core.PodTemplateSpec", updated.value),
       "field is immutable")
   }
 
@@ -202,7 +202,7 @@ extension Validator {
     validateJobTemplateSpec(spec)
     if let selector = spec.selector {
       report(
-        .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
+        .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
         "`selector` will be auto-generated")
     }
     if spec.manualSelector == true {
@@ -213,7 +213,7 @@ extension Validator {
   /// Limits the name, because a timestamp is appended to it for each Job.
   mutating func validateNewCronJob(_ object: JSONObject) {
     let name = BatchV1.CronJob(object).metadata.name
-    if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLong(52)) }
+    if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLongMessage(52)) }
   }
 
   private mutating func validateSchedule(of spec: BatchV1.CronJobSpec) {
@@ -239,7 +239,7 @@ extension Validator {
         "timeZone", zone,
         "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones")
     }
-    if let message = ZoneRules.validationError(zone) { invalid("timeZone", zone, message) }
+    if let message = TimeZoneRules.validationError(zone) { invalid("timeZone", zone, message) }
   }
 }
 

@@ -10,7 +10,7 @@ extension Validator {
     within("metadata") { $0.validateTaints(of: spec) }
     within("spec") { validator in
       validator.forEach("podCIDRs", spec.podCIDRs) { validator, network in
-        if !AddressSyntax.isNetwork(network) { validator.reportInvalidNetwork(network) }
+        if !AddressSyntax.isCIDR(network) { validator.reportInvalidNetwork(network) }
       }
       validator.validateOneOfEachFamily(
         "podCIDRs", spec.podCIDRs, "may specify no more than one CIDR for")
@@ -33,7 +33,7 @@ extension Validator {
       validator.requireOneOf(Self.taintEffects, "effect", taint.effect)
       if !seen.insert("\(taint.effect) \(taint.key)").inserted {
         validator.report(
-          .duplicate, value: GoText.structure("core.Taint", taint.value),
+          .duplicate, value: GoStringFormatting.formatStruct("core.Taint", taint.value),
           "taints must be unique by key and effect pair")
       }
     }

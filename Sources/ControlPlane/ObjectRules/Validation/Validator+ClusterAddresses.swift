@@ -7,7 +7,7 @@ extension Validator {
   mutating func validateClusterIPs(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
     let address = spec.fields.clusterIP
-    let value = GoText.list(spec.addresses)
+    let value = GoStringFormatting.formatList(spec.addresses)
     if address.isEmpty {
       if !spec.addresses.isEmpty {
         report(

@@ -65,7 +65,7 @@ extension Validator {
   }
 
   mutating func validateContainer(_ container: CoreV1.Container, volumes: PodVolumeNames) {
-    requireName("name", container.name, NameSyntax.validateLabel)
+    requireName("name", container.name, NameSyntax.validateDNSLabel)
     if container.image.isEmpty { required("image") }
     validateOneOf(
       ["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container.json)
@@ -190,7 +190,7 @@ extension Validator {
       return
     }
     guard volumes.names.contains(reference.volumeName) else {
-      return report(.notFound, "volumeName", value: GoText.quoted(reference.volumeName))
+      return report(.notFound, "volumeName", value: GoStringFormatting.quoted(reference.volumeName))
     }
     invalid("volumeName", reference.volumeName, "must be an emptyDir volume")
   }
@@ -240,7 +240,7 @@ extension Validator {
       let name = mount.name
       if name.isEmpty { validator.required("name") }
       if !volumes.names.contains(name) {
-        validator.report(.notFound, "name", value: GoText.quoted(name))
+        validator.report(.notFound, "name", value: GoStringFormatting.quoted(name))
       }
       let path = mount.mountPath
       if path.isEmpty { validator.required("mountPath") }
@@ -314,7 +314,7 @@ extension Validator {
       validator.validateOneOf(["Default", "Unmasked"], "procMount", context.procMount)
       validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
       guard context.allowPrivilegeEscalation == false else { return }
-      let dump = GoText.structure("core.SecurityContext", context.value)
+      let dump = GoStringFormatting.formatStruct("core.SecurityContext", context.value)
       if context.privileged == true {
         validator.report(
           .invalid, value: dump,

@@ -36,7 +36,7 @@ extension Validator {
   mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
     guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
     report(
-      .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector.value),
+      .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
       "empty selector is invalid for \(kind)")
   }
 
@@ -52,7 +52,7 @@ extension Validator {
     default:
       report(
         .unsupported, "updateStrategy",
-        value: GoText.structure("apps.DaemonSetUpdateStrategy", strategy.value),
+        value: GoStringFormatting.formatStruct("apps.DaemonSetUpdateStrategy", strategy.value),
         Self.supported(["OnDelete", "RollingUpdate"]))
     }
   }
@@ -65,7 +65,7 @@ extension Validator {
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
       report(
-        .invalid, "maxSurge", value: GoText.intOrString(surge),
+        .invalid, "maxSurge", value: GoStringFormatting.formatIntOrString(surge),
         "may not be set when maxUnavailable is non-zero")
     case (false, false): required("maxUnavailable", "cannot be 0 when maxSurge is 0")
     case (true, false), (false, true): break
@@ -76,7 +76,7 @@ extension Validator {
   mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
-      .invalid, field, value: GoText.intOrString(value), "must not be greater than 100%")
+      .invalid, field, value: GoStringFormatting.formatIntOrString(value), "must not be greater than 100%")
   }
 
   mutating func validateDaemonSetStatus(_ status: JSONObject) {
@@ -161,7 +161,7 @@ extension Validator {
       if let rolling {
         report(
           .invalid, "updateStrategy.rollingUpdate",
-          value: GoText.structure("apps.RollingUpdateStatefulSetStrategy", rolling.value),
+          value: GoStringFormatting.formatStruct("apps.RollingUpdateStatefulSetStrategy", rolling.value),
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
@@ -169,7 +169,7 @@ extension Validator {
     default:
       report(
         .invalid, "updateStrategy",
-        value: GoText.structure("apps.StatefulSetUpdateStrategy", strategy.value),
+        value: GoStringFormatting.formatStruct("apps.StatefulSetUpdateStrategy", strategy.value),
         "must be 'RollingUpdate' or 'OnDelete'")
     }
   }
@@ -181,7 +181,7 @@ extension Validator {
     guard rolling.maxUnavailable != nil else { return }
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
-      report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
+      report(.invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable), "cannot be 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -245,7 +245,7 @@ extension Validator {
     let labels = template.metadata.json["labels"]
     guard selector.members.contains(where: { labels?[$0.name] != $0.value }) else { return }
     report(
-      .invalid, "metadata.labels", value: GoText.map(labels),
+      .invalid, "metadata.labels", value: GoStringFormatting.formatMap(labels),
       "`selector` does not match template `labels`")
   }
 
@@ -264,7 +264,7 @@ extension Validator {
   mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
     report(
-      .invalid, "data", value: GoText.structure("runtime.RawExtension", object["data"]),
+      .invalid, "data", value: GoStringFormatting.formatStruct("runtime.RawExtension", object["data"]),
       "field is immutable")
   }
 }

@@ -114,7 +114,7 @@ extension Validator {
       required("conversionReviewVersions")
     } else if seen.isDisjoint(with: ["v1", "v1beta1"]) {
       report(
-        .invalid, "conversionReviewVersions", value: GoText.list(versions),
+        .invalid, "conversionReviewVersions", value: GoStringFormatting.formatList(versions),
         "must include at least one of v1, v1beta1")
     }
   }
@@ -131,7 +131,7 @@ extension Validator {
     let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
     let known = Set(stored)
     for name in storage.prefix(8) where !known.contains(name) {
-      report(.invalid, field, value: GoText.list(stored), "must have the storage version \(name)")
+      report(.invalid, field, value: GoStringFormatting.formatList(stored), "must have the storage version \(name)")
     }
     let names = Set(versions.map { $0["name"]?.string ?? "" })
     for (index, name) in stored.enumerated() where !names.contains(name) {

@@ -73,7 +73,7 @@ extension Validator {
       $0.object.flatMap(Self.schema)
     }
     add(
-      SchemaDefinition.errors(
+      SchemaDefinitionValidator.errors(
         in: schema, at: "spec.\(fieldPath).openAPIV3Schema", hasStatus: hasStatus, replacing: stored
       ))
   }

@@ -40,7 +40,7 @@ extension Validator {
       if name.isEmpty { validator.required("name") }
       if names.contains(name) { validator.invalid("name", name, "must be unique") }
       if !volumes.names.contains(name) {
-        validator.report(.notFound, "name", value: GoText.quoted(name))
+        validator.report(.notFound, "name", value: GoStringFormatting.quoted(name))
       } else if !volumes.devices.contains(name) {
         validator.invalid(
           "name", name,

@@ -17,7 +17,7 @@ extension Validator {
         if port.name.isEmpty {
           if requiresNames { validator.required("name") }
         } else {
-          validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
+          validator.invalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
         }
         validator.validatePortNumber("port", port.port)
         validator.requireOneOf(Self.protocols, "protocol", port.protocol)
@@ -29,7 +29,7 @@ extension Validator {
   private mutating func validateEndpointAddress(_ address: CoreV1.EndpointAddress) {
     if !AddressSyntax.isAddress(address.ip) { reportInvalidAddress(address.ip, "ip") }
     if !address.hostname.isEmpty {
-      invalid("hostname", address.hostname, NameSyntax.validatePlainLabel(address.hostname))
+      invalid("hostname", address.hostname, NameSyntax.validateDNS1123Label(address.hostname))
     }
     validateSubdomain("nodeName", address.nodeName)
     validateNonSpecialAddress(address.ip, "ip", isOnNode: address.nodeName != nil)
@@ -55,7 +55,7 @@ extension Validator {
       validator.validateSliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
       validator.validateSubdomain("nodeName", endpoint.nodeName)
       if let host = endpoint.hostname {
-        validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
+        validator.invalid("hostname", host, NameSyntax.validateDNS1123Label(host))
       }
       validator.ifObject("hints", endpoint.hints) { $0.validateHints($1) }
     }
@@ -110,7 +110,7 @@ extension Validator {
     forEach("ports", ports) { validator, port in
       let name = port.name ?? ""
       if !name.isEmpty {
-        validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
+        validator.invalid("name", name, NameSyntax.validateDNS1123Label(name))
       }
       if !names.insert(name).inserted { validator.duplicate("name", name) }
       validator.requireOneOf(Self.protocols, "protocol", port.protocol)

@@ -36,7 +36,7 @@ extension Validator {
       validator.validateFlowLists(["verbs", "apiGroups", "resources"], of: rule)
       if rule["clusterScope"] != true { validator.requireLists(["namespaces"], of: rule) }
       validator.forEachString("namespaces", of: rule) {
-        if $1 != "*" { $0.invalid(nil, $1, NameSyntax.validateLabel($1)) }
+        if $1 != "*" { $0.invalid(nil, $1, NameSyntax.validateDNSLabel($1)) }
       }
     }
     forEach("nonResourceRules", of: rule) { validator, rule, _ in

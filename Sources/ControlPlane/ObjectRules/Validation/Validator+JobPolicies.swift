@@ -66,7 +66,7 @@ extension Validator {
       } else {
         report(
           .invalid, "successPolicy",
-          value: GoText.structure("batch.SuccessPolicy", policy.value),
+          value: GoStringFormatting.formatStruct("batch.SuccessPolicy", policy.value),
           "requires indexed completion mode")
       }
     }
@@ -149,7 +149,7 @@ extension Validator {
   private mutating func requireEnum(_ values: [String], _ field: String, _ text: String) {
     guard text.isEmpty else { return validateOneOf(values, field, text) }
     required(
-      field, "valid values: [\(values.map(GoText.quoted).joined(separator: " "))]")
+      field, "valid values: [\(values.map(GoStringFormatting.quoted).joined(separator: " "))]")
   }
 
   // MARK: - Success
@@ -210,8 +210,8 @@ extension Validator {
       let value: String
       switch spec.json[field] {
       case nil, .null: value = "null"
-      case .string(let text): value = GoText.quoted(text)
-      case .object(let object): value = GoText.structure(type, .object(object))
+      case .string(let text): value = GoStringFormatting.quoted(text)
+      case .object(let object): value = GoStringFormatting.formatStruct(type, .object(object))
       case .bool, .number, .array: value = spec.json[field]?.text() ?? "null"
       }
       report(.invalid, field, value: value, "field is immutable")

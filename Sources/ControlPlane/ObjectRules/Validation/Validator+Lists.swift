@@ -19,7 +19,7 @@ extension Validator {
     var names: Set<String> = []
     forEach(field, elements) { validator, element in
       let name = element.json["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.validateLabel(name))
+      validator.invalid("name", name, NameSyntax.validateDNSLabel(name))
       body(&validator, element)
       if !names.insert(name).inserted { validator.duplicate(nil, name) }
     }

@@ -26,7 +26,7 @@ extension Validator {
     let namespace = meta.namespace
     switch (kind.isNamespaced, namespace.isEmpty) {
     case (true, true): required("namespace")
-    case (true, false): invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
+    case (true, false): invalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
     case (false, false): forbidden("namespace", "not allowed on this type")
     case (false, true): break
     }
@@ -69,7 +69,7 @@ extension Validator {
         }
         if version == "v1", owner.kind == "Event" {
           validator.report(
-            .invalid, value: GoText.structure("v1.OwnerReference", owner.value),
+            .invalid, value: GoStringFormatting.formatStruct("v1.OwnerReference", owner.value),
             "\(version), Kind=Event is disallowed from being an owner")
         }
       }
@@ -102,7 +102,7 @@ extension Validator {
     }
     if finalizers.contains("orphan"), finalizers.contains("foregroundDeletion") {
       report(
-        .invalid, "finalizers", value: GoText.list(finalizers),
+        .invalid, "finalizers", value: GoStringFormatting.formatList(finalizers),
         "finalizer orphan and foregroundDeletion cannot be both set")
     }
   }
@@ -121,7 +121,7 @@ extension Validator {
         validator.forbidden(
           "finalizers",
           "no new finalizers can be added if the object is being deleted, found new finalizers "
-            + GoText.list(added))
+            + GoStringFormatting.formatList(added))
       }
     }
   }

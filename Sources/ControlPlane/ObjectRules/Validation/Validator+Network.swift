@@ -84,7 +84,7 @@ extension Validator {
       return within("resource") { $0.validateTypedReference(resource.json) }
     }
     guard let service else { return invalid(nil, "", "resource or service backend is required") }
-    requireName("service.name", service.name, NameSyntax.validateLabel)
+    requireName("service.name", service.name, NameSyntax.validateDNSLabel)
     let portName = service.port.name
     let number = service.port.number
     switch (portName.isEmpty, number == 0) {
@@ -146,7 +146,7 @@ extension Validator {
       if types.count > 2 {
         return validator.report(
           .invalid, "policyTypes",
-          value: "[]networking.PolicyType{\(types.map(GoText.quoted).joined(separator: ", "))}",
+          value: "[]networking.PolicyType{\(types.map(GoStringFormatting.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
       validator.forEach("policyTypes", spec.policyTypes) { validator, type in
@@ -215,9 +215,9 @@ extension Validator {
   private mutating func validateIPBlock(_ block: NetworkingV1.IPBlock) {
     let text = block.cidr
     if text.isEmpty { return required("cidr") }
-    guard let network = NetworkLiteral(text) else { return reportInvalidNetwork(text, "cidr") }
+    guard let network = CIDRLiteral(text) else { return reportInvalidNetwork(text, "cidr") }
     forEach("except", block.except) { validator, text in
-      guard let except = NetworkLiteral(text) else { return validator.reportInvalidNetwork(text) }
+      guard let except = CIDRLiteral(text) else { return validator.reportInvalidNetwork(text) }
       if !network.contains(except.base) || network.length >= except.length {
         validator.invalid(nil, text, "must be a strict subset of `cidr`")
       }

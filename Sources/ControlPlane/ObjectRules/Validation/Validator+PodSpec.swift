@@ -56,7 +56,7 @@ extension Validator {
     }
     for field in ["hostname", "subdomain"] {
       guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.validateLabel(name))
+      invalid(field, name, NameSyntax.validateDNSLabel(name))
     }
   }
 
@@ -88,7 +88,7 @@ extension Validator {
       let servers = config.nameservers
       if servers.count > 3 {
         validator.report(
-          .invalid, "nameservers", value: GoText.list(servers),
+          .invalid, "nameservers", value: GoStringFormatting.formatList(servers),
           "must not have more than 3 nameservers")
       }
       validator.forEach("nameservers", config.nameservers) { validator, text in

@@ -12,7 +12,7 @@ extension Validator {
     """
 
   mutating func validatePodUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    appArmorAnnotations(of: object, replacing: old)
+    validateAppArmorAnnotations(of: object, replacing: old)
     // If more than the metadata changes, the full pod validation checks the annotation.
     if object.without("metadata") == old.without("metadata") {
       validateDeletionCost(of: object, replacing: old)
@@ -77,7 +77,7 @@ extension Validator {
     let labels = before.nodeSelector
     if labels.json.members.contains(where: { after.nodeSelector.json[$0.name] != $0.value }) {
       report(
-        .invalid, "nodeSelector", value: GoText.map(after.json["nodeSelector"]),
+        .invalid, "nodeSelector", value: GoStringFormatting.formatMap(after.json["nodeSelector"]),
         "only additions to spec.nodeSelector are allowed (no mutations or deletions)")
     }
     let field = "requiredDuringSchedulingIgnoredDuringExecution"
@@ -90,13 +90,13 @@ extension Validator {
     within("affinity.nodeAffinity.\(field).nodeSelectorTerms") { validator in
       guard old.count == new.count else {
         return validator.report(
-          .invalid, value: GoText.value(.array(new.map(\.value))),
+          .invalid, value: GoStringFormatting.goSyntax(.array(new.map(\.value))),
           "no additions/deletions to non-empty NodeSelectorTerms list are allowed")
       }
       for (position, (old, new)) in zip(old, new).enumerated() where !Self.narrows(new, old) {
         validator.within(index: position) {
           $0.report(
-            .invalid, value: GoText.value(new.value),
+            .invalid, value: GoStringFormatting.goSyntax(new.value),
             "only additions are allowed (no mutations or deletions)")
         }
       }

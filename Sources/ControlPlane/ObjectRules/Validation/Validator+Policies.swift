@@ -14,7 +14,7 @@ extension Validator {
 
   mutating func validateAdmissionPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    let policy = Policy(object)
+    let policy = AdmissionPolicy(object)
     within("spec") { validator in
       validator.validateSharedFields(of: policy, spec)
       if policy.validations.isEmpty, policy.auditAnnotations.isEmpty {
@@ -32,7 +32,7 @@ extension Validator {
 
   mutating func validateMutatingPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    let policy = Policy(object)
+    let policy = AdmissionPolicy(object)
     within("spec") { validator in
       validator.validateSharedFields(of: policy, spec)
       if policy.mutations.isEmpty { validator.required("mutations", "must have at least one item") }
@@ -63,7 +63,7 @@ extension Validator {
     }
   }
 
-  private mutating func validateSharedFields(of policy: Policy, _ spec: JSONObject) {
+  private mutating func validateSharedFields(of policy: AdmissionPolicy, _ spec: JSONObject) {
     validateOneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
     ifObject("paramKind", of: spec) { $0.requireStrings(["apiVersion", "kind"], of: $1) }
     if spec["matchConstraints"]?.object == nil { required("matchConstraints") }
@@ -106,7 +106,7 @@ extension Validator {
   }
 
   private mutating func validatePolicyValidation(
-    _ json: JSONObject, _ validation: Policy.Validation
+    _ json: JSONObject, _ validation: AdmissionPolicy.Validation
   ) {
     validateExpression("expression", validation.expression)
     if let message = validation.messageExpression {
@@ -123,7 +123,7 @@ extension Validator {
     validateOneOf(["Forbidden", "Invalid", "RequestEntityTooLarge"], "reason", of: json)
   }
 
-  private mutating func validateAuditAnnotations(of policy: Policy, _ spec: JSONObject) {
+  private mutating func validateAuditAnnotations(of policy: AdmissionPolicy, _ spec: JSONObject) {
     validateCount(
       "auditAnnotations", policy.auditAnnotations.count, atMost: Limits.auditAnnotationsMax)
     var keys: Set<String> = []
@@ -188,7 +188,7 @@ extension Validator {
     }
     if seen.isEmpty { required(field, "at least one validation action is required") }
     guard seen.isSuperset(of: ["Deny", "Warn"]) else { return }
-    let actions = (spec[field]?.array ?? []).compactMap(\.string).map(GoText.quoted)
+    let actions = (spec[field]?.array ?? []).compactMap(\.string).map(GoStringFormatting.quoted)
     report(
       .invalid, field,
       value: "[]admissionregistration.ValidationAction{\(actions.joined(separator: ", "))}",

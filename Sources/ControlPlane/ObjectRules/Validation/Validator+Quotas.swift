@@ -183,13 +183,13 @@ extension Validator {
       guard let low = amount(small), let high = amount(large), low > high else { continue }
       let isLimit = small == "defaultRequest" && large == "default"
       report(
-        .invalid, "\(field)[\(name)]", value: GoText.quantity(low),
+        .invalid, "\(field)[\(name)]", value: GoStringFormatting.formatQuantity(low),
         "\(descriptions[small] ?? "") \(low) is greater than "
           + "\(isLimit ? "default limit value" : descriptions[large] ?? "") \(high)")
     }
     if let ratio = amount("maxLimitRequestRatio"), ratio < Quantity(1) {
       report(
-        .invalid, "maxLimitRequestRatio[\(name)]", value: GoText.quantity(ratio),
+        .invalid, "maxLimitRequestRatio[\(name)]", value: GoStringFormatting.formatQuantity(ratio),
         "ratio \(ratio) is less than 1")
     }
     if let ratio = amount("maxLimitRequestRatio"), let min = amount("min"), let max = amount("max"),

@@ -32,12 +32,12 @@ extension Validator {
     if !paths.isEmpty {
       if isNamespaced {
         report(
-          .invalid, "nonResourceURLs", value: GoText.list(paths),
+          .invalid, "nonResourceURLs", value: GoStringFormatting.formatList(paths),
           "namespaced rules cannot apply to non-resource URLs")
       }
       if !rule.apiGroups.isEmpty || !rule.resources.isEmpty || !rule.resourceNames.isEmpty {
         report(
-          .invalid, "nonResourceURLs", value: GoText.list(paths),
+          .invalid, "nonResourceURLs", value: GoStringFormatting.formatList(paths),
           "rules cannot apply to both regular resources and non-resource URLs")
       }
       return
@@ -81,7 +81,7 @@ extension Validator {
   mutating func validateRoleBindingUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["roleRef"] != old["roleRef"] else { return }
     report(
-      .invalid, "roleRef", value: GoText.structure("rbac.RoleRef", object["roleRef"]),
+      .invalid, "roleRef", value: GoStringFormatting.formatStruct("rbac.RoleRef", object["roleRef"]),
       "cannot change roleRef")
   }
 }

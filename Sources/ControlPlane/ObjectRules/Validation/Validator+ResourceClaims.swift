@@ -182,7 +182,7 @@ extension Validator {
         }
         validator.validateDriverName("driver", result.driver)
         validator.validatePoolName("pool", result.pool)
-        validator.invalid("device", result.device, NameSyntax.validateLabel(result.device))
+        validator.invalid("device", result.device, NameSyntax.validateDNSLabel(result.device))
         if result.adminAccess == true, !privileged.contains(result.request) {
           validator.forbidden("adminAccess", "the request does not ask for admin access")
         }
@@ -197,7 +197,7 @@ extension Validator {
     var seen: Set<String> = []
     forEach("resourceClaims", spec.resourceClaims) { validator, claim in
       let name = claim.name
-      validator.requireName("name", name, NameSyntax.validateLabel)
+      validator.requireName("name", name, NameSyntax.validateDNSLabel)
       if !seen.insert(name).inserted { validator.duplicate("name", name) }
       let fields = ["resourceClaimName", "resourceClaimTemplateName"].filter {
         claim.json[$0] != nil
@@ -230,7 +230,7 @@ extension Validator {
       if !seen.insert(key).inserted { validator.duplicate(nil, key) }
       guard !names.contains(claim.name) else { return }
       validator.report(
-        .notFound, value: GoText.quoted(claim.name), "must be a name in the pod's resourceClaims")
+        .notFound, value: GoStringFormatting.quoted(claim.name), "must be a name in the pod's resourceClaims")
     }
   }
 }

@@ -97,7 +97,7 @@ extension Validator {
     }
     validateCount("consumesCounters", device.consumesCounters.count, atMost: 2)
     forEach("consumesCounters", device.consumesCounters) { validator, consumption in
-      validator.requireName("counterSet", consumption.counterSet, NameSyntax.validateLabel)
+      validator.requireName("counterSet", consumption.counterSet, NameSyntax.validateDNSLabel)
       validator.validateCounters(consumption.counters)
     }
     guard !selectsNodes else { return validateNodeSelection(of: device.json, by: Self.nodeFields) }
@@ -109,7 +109,7 @@ extension Validator {
   private mutating func validateCounters(_ map: JSONObject?) {
     let counters = map?.members ?? []
     if counters.isEmpty { required("counters") }
-    for counter in counters { requireName("counters", counter.name, NameSyntax.validateLabel) }
+    for counter in counters { requireName("counters", counter.name, NameSyntax.validateDNSLabel) }
   }
 
   private mutating func validateAttribute(_ attribute: JSONObject) {

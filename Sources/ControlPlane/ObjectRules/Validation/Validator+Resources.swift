@@ -54,14 +54,14 @@ extension Validator {
     validateResources(podLevel)
     for field in ["limits", "requests"] {
       for name in ResourceSums(podLevel.json[field]).names
-      where !PodSums.podLevel.contains(name) {
+      where !PodResourceTotals.podLevel.contains(name) {
         unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
     let (requests, limits) = (
       ResourceSums(podLevel.requests.value), ResourceSums(podLevel.limits.value)
     )
-    let sums = PodSums.ofContainers("requests", spec.value)
+    let sums = PodResourceTotals.sumOfContainers("requests", spec.value)
     for name in requests.names {
       guard let request = requests[name], let sum = sums[name], sum > request else { continue }
       invalid(

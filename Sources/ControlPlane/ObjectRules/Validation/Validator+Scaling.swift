@@ -201,7 +201,7 @@ extension Validator {
     if spec.minAvailable != nil, spec.maxUnavailable != nil {
       report(
         .invalid, "spec",
-        value: GoText.structure("policy.PodDisruptionBudgetSpec", spec.value),
+        value: GoStringFormatting.formatStruct("policy.PodDisruptionBudgetSpec", spec.value),
         "minAvailable and maxUnavailable cannot be both set")
     }
     within("spec") { validator in

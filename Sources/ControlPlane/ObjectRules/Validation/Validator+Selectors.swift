@@ -118,7 +118,7 @@ extension Validator {
     validateLabelKeys("mismatchLabelKeys", term.mismatchLabelKeys, extending: term.labelSelector)
     // These errors have the path of the field, not of the element.
     for namespace in term.namespaces {
-      invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
+      invalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
     }
     if term.topologyKey.isEmpty { required("topologyKey", "can not be empty") }
     validateLabelName("topologyKey", term.topologyKey)

@@ -36,7 +36,7 @@ extension Validator {
 
   mutating func validateRuntimeClass(_ object: JSONObject) {
     let runtime = NodeV1.RuntimeClass(object)
-    invalid("handler", runtime.handler, NameSyntax.validatePlainLabel(runtime.handler))
+    invalid("handler", runtime.handler, NameSyntax.validateDNS1123Label(runtime.handler))
     ifObject("overhead", runtime.overhead) { $0.validateOverhead("podFixed", of: $1.json) }
     ifObject("scheduling", runtime.scheduling) { validator, scheduling in
       validator.validateLabels("nodeSelector", scheduling.nodeSelector)

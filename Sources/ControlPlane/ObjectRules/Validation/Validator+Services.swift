@@ -59,7 +59,7 @@ extension Validator {
       if port.name.isEmpty {
         if spec.ports.count > 1 { validator.required("name") }
       } else {
-        validator.invalid("name", port.name, NameSyntax.validatePlainLabel(port.name))
+        validator.invalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
         if !names.insert(port.name).inserted { validator.duplicate("name", port.name) }
       }
       validator.validatePortNumber("port", port.port)
@@ -68,7 +68,7 @@ extension Validator {
       validator.validateQualifiedName("appProtocol", port.appProtocol)
       let pair = "\(port.protocol) \(port.port)"
       if !seen.insert(pair).inserted {
-        validator.report(.duplicate, value: GoText.structure("core.ServicePort", port.value))
+        validator.report(.duplicate, value: GoStringFormatting.formatStruct("core.ServicePort", port.value))
       }
     }
   }
@@ -157,7 +157,7 @@ extension Validator {
     if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
     for (position, network) in networks.enumerated() {
       let trimmed = network.trimmingSpaces
-      if !AddressSyntax.isNetwork(trimmed) {
+      if !AddressSyntax.isCIDR(trimmed) {
         reportInvalidNetwork(trimmed, "\(ranges)[\(position)]")
       }
     }
@@ -230,7 +230,7 @@ extension Validator {
     guard spec.type != "ExternalName", before.type != "ExternalName",
       !(spec.isHeadless && before.isHeadless), !before.addresses.isEmpty
     else { return }
-    let value = GoText.list(spec.addresses)
+    let value = GoStringFormatting.formatList(spec.addresses)
     let detail = "may not change once set"
     guard !spec.addresses.isEmpty else {
       return report(

@@ -78,7 +78,7 @@ extension Validator {
     if claim.status.phase == "Bound" {
       if spec.resources.json["requests"]?.object != nil {
         // The JSON is copied, because a quantity would be written in its canonical form.
-        spec.resources.json.edit("requests") {
+        spec.resources.json.editMember("requests") {
           $0["storage"] = before.resources.requests.json["storage"]
         }
       }
@@ -155,7 +155,7 @@ extension Validator {
     if capacity.isEmpty { required("capacity") }
     if capacity["storage"] == nil || capacity.json.members.count > 1 {
       report(
-        .unsupported, "capacity", value: GoText.structure("core.ResourceList", spec.capacity.value),
+        .unsupported, "capacity", value: GoStringFormatting.formatStruct("core.ResourceList", spec.capacity.value),
         Self.supported(["storage"]))
     }
     within("capacity") { validator in
@@ -197,7 +197,7 @@ extension Validator {
           validator.requireStrings(["name"], of: secret)
           validator.validateSubdomain("name", secret["name"]?.string)
           validator.requireName(
-            "namespace", CoreV1.SecretReference(secret).namespace, NameSyntax.validateLabel)
+            "namespace", CoreV1.SecretReference(secret).namespace, NameSyntax.validateDNSLabel)
         }
       }
     default: break

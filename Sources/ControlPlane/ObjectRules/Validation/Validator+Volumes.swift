@@ -23,7 +23,7 @@ extension Validator {
         validator.required("name")
         return
       }
-      let messages = NameSyntax.validateLabel(name)
+      let messages = NameSyntax.validateDNSLabel(name)
       validator.invalid("name", name, messages)
       if messages.isEmpty, !volumes.insert(volume) { validator.duplicate("name", name) }
     }

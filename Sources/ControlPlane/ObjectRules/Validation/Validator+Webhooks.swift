@@ -42,7 +42,7 @@ extension Validator {
       required(field, "must specify one of v1, v1beta1")
     } else if !versions.contains(where: { $0 == "v1" || $0 == "v1beta1" }) {
       report(
-        .invalid, field, value: GoText.list(versions),
+        .invalid, field, value: GoStringFormatting.formatList(versions),
         "must include at least one of v1, v1beta1")
     }
   }
@@ -56,7 +56,7 @@ extension Validator {
       report(
         .invalid, "operations",
         value: "[]admissionregistration.OperationType{"
-          + operations.map(GoText.quoted).joined(separator: ", ") + "}",
+          + operations.map(GoStringFormatting.quoted).joined(separator: ", ") + "}",
         "if '*' is present, must not specify other operations")
     }
     forEachString("operations", of: rule) { validator, operation in
@@ -69,7 +69,7 @@ extension Validator {
       if values.isEmpty { required(field) }
       if values.count > 1, values.contains("*") {
         report(
-          .invalid, field, value: GoText.list(values),
+          .invalid, field, value: GoStringFormatting.formatList(values),
           "if '*' is present, must not specify other "
             + (field == "apiGroups" ? "API groups" : "API versions"))
       }

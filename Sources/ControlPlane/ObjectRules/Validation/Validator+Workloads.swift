@@ -41,7 +41,7 @@ extension Validator {
     }
     guard let parsed = try? LabelSelector(json: selector?.value) else {
       return report(
-        .invalid, "selector", value: GoText.structure("v1.LabelSelector", selector?.value),
+        .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
         "invalid label selector")
     }
     // ValidatePodTemplateSpecForReplicaSet.
@@ -58,7 +58,7 @@ extension Validator {
   ) {
     guard !selector.isEverything, !selector.matches(meta.labels.dictionary) else { return }
     report(
-      .invalid, "metadata.labels", value: GoText.map(meta.json["labels"]),
+      .invalid, "metadata.labels", value: GoStringFormatting.formatMap(meta.json["labels"]),
       "`selector` does not match template `labels`")
   }
 
@@ -104,7 +104,7 @@ extension Validator {
     default:
       report(
         .unsupported, "strategy",
-        value: GoText.structure("apps.DeploymentStrategy", spec.strategy.value),
+        value: GoStringFormatting.formatStruct("apps.DeploymentStrategy", spec.strategy.value),
         Self.supported(["Recreate", "RollingUpdate"]))
     }
   }
@@ -114,7 +114,7 @@ extension Validator {
     let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
     if Self.number(unavailable) == 0, Self.number(surge) == 0 {
       report(
-        .invalid, "maxUnavailable", value: GoText.intOrString(unavailable),
+        .invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable),
         "may not be 0 when `maxSurge` is 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
@@ -127,7 +127,7 @@ extension Validator {
       if number < 0 { invalid(field, Int64(number), "must be greater than or equal to 0") }
     case .string(let text):
       if !NameSyntax.isPercent(text) {
-        report(.invalid, field, value: GoText.intOrString(value), NameSyntax.percent)
+        report(.invalid, field, value: GoStringFormatting.formatIntOrString(value), NameSyntax.percent)
       }
     }
     return value
@@ -147,7 +147,7 @@ extension Validator {
     let selector = AppsV1.Deployment(object).spec.selector
     guard selector != AppsV1.Deployment(old).spec.selector else { return }
     report(
-      .invalid, "spec.selector", value: GoText.structure("v1.LabelSelector", selector?.value),
+      .invalid, "spec.selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
       "field is immutable")
   }
 

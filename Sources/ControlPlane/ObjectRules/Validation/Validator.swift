@@ -11,14 +11,14 @@ struct Validator {
   /// At most `errorsMax` errors are collected, because an object can have very many.
   private(set) var errors: [FieldError] = []
   private static let errorsMax = 256
-  private var path: [Part] = []
+  private var path: [PathComponent] = []
   /// The API version that the client sent for a new object. A few rules depend on it.
   var apiVersion = ""
   /// The object before an update, with defaults applied, or nil for a new object. Some fields are
   /// validated only when they change.
   var old: JSONObject?
 
-  private enum Part {
+  private enum PathComponent {
     case field(String)
     case index(Int)
     case key(String)
@@ -27,7 +27,7 @@ struct Validator {
   // MARK: - Field paths
 
   // Hundreds of rules call these methods. Inlined, they would be a quarter of the target's code.
-  @inline(never) private mutating func push(_ part: Part) { path.append(part) }
+  @inline(never) private mutating func push(_ part: PathComponent) { path.append(part) }
 
   @inline(never) private mutating func pop() { path.removeLast() }
 
@@ -183,11 +183,11 @@ struct Validator {
 
   /// Quotes only as much as a `FieldError` keeps. Hundreds of errors can have the same long value.
   private static func quoted(_ text: String) -> String {
-    GoText.quoted(text.truncated(bytesMax: FieldError.textBytesMax))
+    GoStringFormatting.quoted(text.truncated(bytesMax: FieldError.textBytesMax))
   }
 
   static func supported(_ values: [String]) -> String {
-    "supported values: " + values.map(GoText.quoted).joined(separator: ", ")
+    "supported values: " + values.map(GoStringFormatting.quoted).joined(separator: ", ")
   }
 
   // MARK: - Common checks

@@ -39,11 +39,11 @@ public struct AdmissionRequest: Sendable {
   /// policy that uses the given version of the resource.
   func attributes(in version: Kind) -> JSONObject {
     var json = JSONObject()
-    json["kind"] = Self.groupVersion(of: documentKind ?? version, "kind", \.name)
-    json["resource"] = Self.groupVersion(of: version, "resource", \.plural)
+    json["kind"] = Self.groupVersionJSON(of: documentKind ?? version, "kind", \.name)
+    json["resource"] = Self.groupVersionJSON(of: version, "resource", \.plural)
     if !subresource.isEmpty { json["subResource"] = .string(subresource) }
-    json["requestKind"] = Self.groupVersion(of: documentKind ?? resource, "kind", \.name)
-    json["requestResource"] = Self.groupVersion(of: resource, "resource", \.plural)
+    json["requestKind"] = Self.groupVersionJSON(of: documentKind ?? resource, "kind", \.name)
+    json["requestResource"] = Self.groupVersionJSON(of: resource, "resource", \.plural)
     if !subresource.isEmpty { json["requestSubResource"] = .string(subresource) }
     if !name.isEmpty { json["name"] = .string(name) }
     if !namespace.isEmpty { json["namespace"] = .string(namespace) }
@@ -68,7 +68,7 @@ public struct AdmissionRequest: Sendable {
     return .object(JSONObject(type + options.members))
   }
 
-  private static func groupVersion(of kind: Kind, _ field: String, _ name: (Kind) -> String)
+  private static func groupVersionJSON(of kind: Kind, _ field: String, _ name: (Kind) -> String)
     -> JSONValue
   {
     ["group": .string(kind.group), "version": .string(kind.version), field: .string(name(kind))]

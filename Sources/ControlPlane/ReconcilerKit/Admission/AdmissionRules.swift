@@ -33,8 +33,8 @@ public struct AdmissionRules: Sendable {
     guard Self.isConfiguration(key.kind) else { return }
     let json = object?.json
     switch key.kind {
-    case .mutatingWebhookConfiguration: Self.replace(key.name, by: json, in: &mutating, true)
-    case .validatingWebhookConfiguration: Self.replace(key.name, by: json, in: &validating, false)
+    case .mutatingWebhookConfiguration: Self.replaceWebhooks(key.name, by: json, in: &mutating, true)
+    case .validatingWebhookConfiguration: Self.replaceWebhooks(key.name, by: json, in: &validating, false)
     case .validatingAdmissionPolicy: validatingPolicies.set(policy: key.name, to: json)
     case .mutatingAdmissionPolicy: mutatingPolicies.set(policy: key.name, to: json)
     case .mutatingAdmissionPolicyBinding: mutatingPolicies.set(binding: key.name, to: json)
@@ -42,7 +42,7 @@ public struct AdmissionRules: Sendable {
     }
   }
 
-  private static func replace(
+  private static func replaceWebhooks(
     _ configuration: String, by json: JSONObject?, in webhooks: inout [Webhook], _ isMutating: Bool
   ) {
     webhooks.removeAll { $0.configuration == configuration }
@@ -58,21 +58,21 @@ public struct AdmissionRules: Sendable {
 /// The policies of one kind, and their bindings.
 public struct BoundPolicies: Sendable {
   /// The policies that have a binding. Policies and bindings are sorted by name.
-  public private(set) var bound: [(policy: Policy, bindings: [PolicyBinding])] = []
-  private var policies: [String: Policy] = [:]
+  public private(set) var bound: [(policy: AdmissionPolicy, bindings: [PolicyBinding])] = []
+  private var policies: [String: AdmissionPolicy] = [:]
   private var bindings: [String: PolicyBinding] = [:]
 
   fileprivate mutating func set(policy name: String, to json: JSONObject?) {
-    policies[name] = json.map { Policy($0) }
-    bind()
+    policies[name] = json.map { AdmissionPolicy($0) }
+    rebuildBoundPolicies()
   }
 
   fileprivate mutating func set(binding name: String, to json: JSONObject?) {
     bindings[name] = json.map(PolicyBinding.init)
-    bind()
+    rebuildBoundPolicies()
   }
 
-  private mutating func bind() {
+  private mutating func rebuildBoundPolicies() {
     let byPolicy = Dictionary(
       grouping: bindings.keys.sorted().compactMap { bindings[$0] }, by: \.policyName)
     bound = byPolicy.keys.sorted().compactMap { name in
@@ -82,15 +82,15 @@ public struct BoundPolicies: Sendable {
 }
 
 extension Kind {
-  public static let mutatingWebhookConfiguration = admission("mutatingwebhookconfigurations")
-  public static let validatingWebhookConfiguration = admission("validatingwebhookconfigurations")
-  public static let mutatingAdmissionPolicy = admission("mutatingadmissionpolicies")
-  public static let mutatingAdmissionPolicyBinding = admission("mutatingadmissionpolicybindings")
-  public static let validatingAdmissionPolicy = admission("validatingadmissionpolicies")
-  public static let validatingAdmissionPolicyBinding = admission(
+  public static let mutatingWebhookConfiguration = admissionKind("mutatingwebhookconfigurations")
+  public static let validatingWebhookConfiguration = admissionKind("validatingwebhookconfigurations")
+  public static let mutatingAdmissionPolicy = admissionKind("mutatingadmissionpolicies")
+  public static let mutatingAdmissionPolicyBinding = admissionKind("mutatingadmissionpolicybindings")
+  public static let validatingAdmissionPolicy = admissionKind("validatingadmissionpolicies")
+  public static let validatingAdmissionPolicyBinding = admissionKind(
     "validatingadmissionpolicybindings")
 
-  private static func admission(_ plural: String) -> Kind {
+  private static func admissionKind(_ plural: String) -> Kind {
     guard let kind = stored(plural: plural) else { preconditionFailure("\(plural) are kept") }
     return kind
   }

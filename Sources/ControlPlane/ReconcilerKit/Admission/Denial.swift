@@ -2,7 +2,7 @@ public import JSON
 import Objects
 
 /// The Status with which a webhook or policy rejects a request.
-public struct Denial: Error, Hashable, Sendable {
+public struct AdmissionDenial: Error, Hashable, Sendable {
   /// The HTTP status code, from 400 to 599.
   public let code: Int
   /// A meta/v1 StatusReason, or empty.
@@ -42,8 +42,8 @@ public struct Denial: Error, Hashable, Sendable {
 
   private static let codes = ["Unauthorized": 401, "Forbidden": 403, "RequestEntityTooLarge": 413]
 
-  public static func internalError(_ text: String) -> Denial {
-    Denial(status: [
+  public static func internalError(_ text: String) -> AdmissionDenial {
+    AdmissionDenial(status: [
       "code": 500, "reason": "InternalError",
       "message": .string("Internal error occurred: \(text)"),
       "details": ["causes": [["message": .string(text)]]],

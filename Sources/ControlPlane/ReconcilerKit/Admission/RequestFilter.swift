@@ -21,14 +21,14 @@ public struct RequestFilter: Sendable {
     let scope: String
 
     init(_ json: JSONValue) {
-      operations = json.strings("operations")
-      groups = json.strings("apiGroups")
-      versions = json.strings("apiVersions")
-      resources = json.strings("resources").map { text in
+      operations = json.stringArray("operations")
+      groups = json.stringArray("apiGroups")
+      versions = json.stringArray("apiVersions")
+      resources = json.stringArray("resources").map { text in
         let plural = text.prefix { $0 != "/" }
         return (plural, text[plural.endIndex...].dropFirst())
       }
-      names = json.strings("resourceNames")
+      names = json.stringArray("resourceNames")
       scope = json["scope"]?.string ?? "*"
     }
 
@@ -60,12 +60,12 @@ public struct RequestFilter: Sendable {
 
   /// Returns the version of the resource for which the rules match the request, or nil if they do
   /// not match. `equivalents` are all served versions of the resource.
-  public func version(for request: AdmissionRequest, among equivalents: [Kind]) -> Kind? {
-    guard version(by: exclusions, request, equivalents) == nil else { return nil }
-    return matchesAnyResource ? request.resource : version(by: rules, request, equivalents)
+  public func matchingVersion(for request: AdmissionRequest, among equivalents: [Kind]) -> Kind? {
+    guard matchingVersion(by: exclusions, request, equivalents) == nil else { return nil }
+    return matchesAnyResource ? request.resource : matchingVersion(by: rules, request, equivalents)
   }
 
-  private func version(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind]) -> Kind? {
+  private func matchingVersion(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind]) -> Kind? {
     if rules.contains(where: { $0.matches(request, as: request.resource) }) {
       return request.resource
     }
@@ -100,5 +100,5 @@ extension LabelSelector {
 }
 
 extension JSONValue {
-  func strings(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
+  func stringArray(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
 }

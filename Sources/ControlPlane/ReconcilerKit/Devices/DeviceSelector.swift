@@ -13,39 +13,39 @@ public struct DeviceSelector: Sendable {
   }
 
   /// A device in the form in which selectors and constraints read it.
-  public struct Input: Sendable {
+  public struct DeviceInput: Sendable {
     fileprivate let value: Value
     private let attributes: [String: Value]
 
     public init(_ device: ResourceV1.Device, driver: String) {
-      func qualified(_ map: JSONObject?, _ read: (JSONValue) -> Value?) -> [String: Value] {
+      func qualifiedValues(_ map: JSONObject?, _ read: (JSONValue) -> Value?) -> [String: Value] {
         (map?.members ?? []).reduce(into: [:]) {
           $0[$1.name.contains(byte: "/") ? $1.name : "\(driver)/\($1.name)"] = read($1.value)
         }
       }
-      attributes = qualified(device.attributes) { attribute in
+      attributes = qualifiedValues(device.attributes) { attribute in
         if let text = attribute["version"]?.string {
           return SemanticVersion(text).map(Value.opaque)
         }
         return (attribute["string"] ?? attribute["int"] ?? attribute["bool"]).map(Value.init(json:))
       }
-      let capacity = qualified(device.capacity) {
+      let capacity = qualifiedValues(device.capacity) {
         Quantity(json: $0["value"]).map(Value.init(quantity:))
       }
       value = .map(
         ValueMap(fields: [
-          ("driver", Value(driver)), ("attributes", Self.byDomain(attributes)),
-          ("capacity", Self.byDomain(capacity)), ("allowMultipleAllocations", .bool(false)),
+          ("driver", Value(driver)), ("attributes", Self.groupedByDomain(attributes)),
+          ("capacity", Self.groupedByDomain(capacity)), ("allowMultipleAllocations", .bool(false)),
         ]))
     }
 
     /// Returns whether both devices have the attribute, with the same value.
-    public func shares(_ attribute: String, with other: Input) -> Bool {
+    public func hasSameAttribute(_ attribute: String, with other: DeviceInput) -> Bool {
       guard let own = attributes[attribute] else { return false }
       return other.attributes[attribute]?.equals(own) == true
     }
 
-    private static func byDomain(_ values: [String: Value]) -> Value {
+    private static func groupedByDomain(_ values: [String: Value]) -> Value {
       let domains = Dictionary(grouping: values.sorted { $0.key < $1.key }) {
         $0.key.prefix { $0 != "/" }
       }
@@ -79,7 +79,7 @@ public struct DeviceSelector: Sendable {
   }
 
   /// Adds the cost of the evaluation to `cost`. The evaluation fails once it exceeds `limit`.
-  public func matches(_ device: Input, cost: inout Int, limit: Int) throws(Failure) -> Bool {
+  public func matches(_ device: DeviceInput, cost: inout Int, limit: Int) throws(Failure) -> Bool {
     let allowed = min(Self.costMax, UInt64(clamping: limit))
     var budget = allowed
     defer { cost += Int(allowed - budget) }

@@ -53,9 +53,9 @@ public enum ObjectGroup: Hashable, Sendable {
   /// The claims without a `volumeName`.
   public static let unboundClaims = ObjectGroup.claims(referencing: "")
 
-  static func all(of object: StoredObject) -> [ObjectGroup] {
+  static func groups(of object: StoredObject) -> [ObjectGroup] {
     switch object.key {
-    case .object(let key): return all(of: object, at: key)
+    case .object(let key): return groups(of: object, at: key)
     case .actualNode: return object.enforcesNetworkPolicies ? [] : [.reportsWithoutPolicies]
     case .desiredVolume: return object.desiredCSIVolume.map { [.csiVolume($0)] } ?? []
     case .actualProxy: return [.proxyReports]
@@ -66,7 +66,7 @@ public enum ObjectGroup: Hashable, Sendable {
     }
   }
 
-  private static func all(of object: StoredObject, at key: ObjectKey) -> [ObjectGroup] {
+  private static func groups(of object: StoredObject, at key: ObjectKey) -> [ObjectGroup] {
     switch key.kind {
     case .pod: return (object.claimKeys + object.resourceClaimKeys).map(ObjectGroup.users)
     case .resourceClaim:
@@ -99,7 +99,7 @@ public enum ObjectGroup: Hashable, Sendable {
       return object.meta.annotations[HostReservations.annotation] == nil
         ? [] : [.namespacesReservingHosts]
     case GatewayAPI.gateway, GatewayAPI.httpRoute, GatewayAPI.grpcRoute:
-      return Set(GatewayAPI.references(of: object)).map(ObjectGroup.ingresses)
+      return Set(GatewayAPI.referencedKeys(of: object)).map(ObjectGroup.ingresses)
     case .horizontalPodAutoscaler:
       let target = AutoscalingV2.HorizontalPodAutoscaler(object).spec.scaleTargetRef
       return [.autoscalers(namespace: key.namespace, target: target.name)]
@@ -123,7 +123,7 @@ public enum ObjectGroup: Hashable, Sendable {
   private static func groups(ofClaim status: ResourceV1.ResourceClaimStatus, in namespace: String)
     -> [ObjectGroup]
   {
-    let pods = status.reservedFor.compactMap { PodSources.key(.pod, $0.name, in: namespace) }
+    let pods = status.reservedFor.compactMap { PodConfigSources.key(.pod, $0.name, in: namespace) }
     let pools = (status.allocation?.devices.results ?? []).map {
       ObjectGroup.allocatedClaims(driver: $0.driver, pool: $0.pool)
     }
@@ -146,7 +146,7 @@ public enum ObjectGroup: Hashable, Sendable {
       ).map(String.init)
     }
     var annotated = ["auth-secret", "proxy-ssl-secret"].map {
-      PodSources.key(.secret, pathSegments($0).last ?? "", in: namespace)
+      PodConfigSources.key(.secret, pathSegments($0).last ?? "", in: namespace)
     }
     let authority = pathSegments("auth-url").dropFirst().first ?? ""
     annotated.append(
@@ -184,7 +184,7 @@ extension StoredObject {
     (pod?.resourceClaims ?? []).flatMap { entry in
       [(Kind.resourceClaim, entry.claim), (.resourceClaimTemplate, entry.template)].compactMap {
         kind, name in
-        name.flatMap { PodSources.key(kind, $0, in: meta.namespace) }
+        name.flatMap { PodConfigSources.key(kind, $0, in: meta.namespace) }
       }
     }
   }
@@ -192,7 +192,7 @@ extension StoredObject {
   /// The PersistentVolumeClaims that a pod refers to, sorted by name.
   public var claimKeys: [ObjectKey] {
     (pod?.claims ?? []).compactMap {
-      PodSources.key(.persistentVolumeClaim, $0, in: meta.namespace)
+      PodConfigSources.key(.persistentVolumeClaim, $0, in: meta.namespace)
     }
   }
 }
@@ -202,14 +202,14 @@ extension ObjectKey {
   public init?(serviceHost host: String, from namespace: String) {
     let labels = host.split(byte: ".").map(String.init)
     guard labels.count == 1 || labels.dropFirst(2).first == "svc", !host.contains(byte: "$"),
-      let key = PodSources.key(.service, labels[0], in: labels.dropFirst().first ?? namespace)
+      let key = PodConfigSources.key(.service, labels[0], in: labels.dropFirst().first ?? namespace)
     else { return nil }
     self = key
   }
 
   /// Parses a reference to a claim. Returns nil if the name is invalid.
   public init?(claim reference: CoreV1.ObjectReference) {
-    guard let key = PodSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
+    guard let key = PodConfigSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
     else {
       return nil
     }

@@ -6,7 +6,7 @@ struct ObjectsByLabel: Sendable {
 
   /// Whether objects of this kind are indexed. These are the kinds that reconcilers select by
   /// label.
-  static func covers(_ kind: Kind) -> Bool {
+  static func isIndexed(_ kind: Kind) -> Bool {
     kind == .pod || kind == .endpointSlice || kind == .replicaSet
   }
 
@@ -28,7 +28,7 @@ struct ObjectsByLabel: Sendable {
     let choices = selector.requiredValues.map { name, values in
       values.compactMap { names[LabelTerm(name, $0, on: kind, in: namespace)] }
     }
-    func size(_ sets: [Set<String>]) -> Int { sets.reduce(0) { $0 + $1.count } }
-    return choices.min { size($0) < size($1) }.map { Array($0.joined()) }
+    func totalCount(_ sets: [Set<String>]) -> Int { sets.reduce(0) { $0 + $1.count } }
+    return choices.min { totalCount($0) < totalCount($1) }.map { Array($0.joined()) }
   }
 }

@@ -8,7 +8,7 @@ public import Objects
 struct ObjectsBySelector: Sendable {
   private var selectors: [LabelTerm: [String: LabelSelector]] = [:]
 
-  static func covers(_ kind: Kind) -> Bool { kinds.contains(kind) }
+  static func isIndexed(_ kind: Kind) -> Bool { kinds.contains(kind) }
 
   private static let kinds: Set<Kind> = [
     .daemonSet, .deployment, .job, .podDisruptionBudget, .replicaSet, .replicationController,

@@ -20,7 +20,7 @@ struct SortedObjects: Sendable {
   }
 
   /// Returns the objects whose key has the prefix. No key contains the byte 0xFF.
-  func range(withPrefix prefix: Bytes) -> ArraySlice<StoredObject> {
+  func objects(withPrefix prefix: Bytes) -> ArraySlice<StoredObject> {
     items[lowerBound(of: prefix)..<lowerBound(of: Bytes(prefix.array + [0xFF]))]
   }
 

@@ -9,14 +9,14 @@ public enum ACMENames {
   /// The Secret with the account's `key` and `thumbprint`.
   public static let account = ObjectKey(.secret, namespace: "keelson-acme", name: "account")
 
-  public static func isRequested(by object: StoredObject) -> Bool {
+  public static func areCertificatesRequested(by object: StoredObject) -> Bool {
     object.meta.annotations[annotation]?.lowercased() == "true"
   }
 
   /// Returns the account's thumbprint if the object requests certificates and the add-on is
   /// enabled.
-  public static func thumbprint(for object: StoredObject, in view: ClusterView) -> String? {
-    guard isRequested(by: object) else { return nil }
+  public static func accountThumbprint(for object: StoredObject, in view: ClusterView) -> String? {
+    guard areCertificatesRequested(by: object) else { return nil }
     return view[account]?.json["data"]?["thumbprint"]?.string.flatMap(Base64.decode)?.text
   }
 }

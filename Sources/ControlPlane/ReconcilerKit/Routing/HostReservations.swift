@@ -31,7 +31,7 @@ public struct HostReservations {
   }
 
   /// Returns the hosts that one of the namespaces may use.
-  public func scope(of candidates: [String]) -> HostScope {
+  public func allowedHostScope(of candidates: [String]) -> HostScope {
     var scope = HostScope()
     scope.entries = namespaces.mapValues { $0.contains(where: candidates.contains) }
     return scope

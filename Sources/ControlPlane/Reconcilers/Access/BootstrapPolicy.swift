@@ -21,19 +21,19 @@ public struct BootstrapPolicy: Sendable {
       let tokens = line.split(byte: " ").map(String.init)
       switch tokens[0] {
       case "role":
-        let namespace = Self.option("in", of: tokens)
-        roles.append((Self.key(.clusterRole, .role, tokens[1], namespace), Self.role(tokens)))
+        let namespace = Self.optionValue("in", of: tokens)
+        roles.append((Self.objectKey(.clusterRole, .role, tokens[1], namespace), Self.parseRole(tokens)))
       case "bind":
-        let namespace = Self.option("in", of: tokens)
+        let namespace = Self.optionValue("in", of: tokens)
         bindings.append(
           (
-            Self.key(.clusterRoleBinding, .roleBinding, tokens[1], namespace), Self.binding(tokens)
+            Self.objectKey(.clusterRoleBinding, .roleBinding, tokens[1], namespace), Self.parseBinding(tokens)
           ))
       default:
         precondition(line.first == " ", "a rule is set off")
         let last = roles.count - 1
         var role = RBACV1.ClusterRole(roles[last].object)
-        role.rules.append(RBACV1.PolicyRule(value: Self.rule(tokens).json))
+        role.rules.append(RBACV1.PolicyRule(value: Self.parseRule(tokens).json))
         roles[last].object = role.json
       }
     }
@@ -42,18 +42,18 @@ public struct BootstrapPolicy: Sendable {
     namespaces = Set((roles + bindings).map(\.key.namespace).filter { !$0.isEmpty })
   }
 
-  private static func option(_ name: String, of tokens: [String]) -> String? {
+  private static func optionValue(_ name: String, of tokens: [String]) -> String? {
     tokens.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
   }
 
-  private static func key(
+  private static func objectKey(
     _ clusterKind: Kind, _ namespacedKind: Kind, _ name: String, _ namespace: String?
   ) -> ObjectKey {
     guard let namespace else { return ObjectKey(clusterKind, name: name) }
     return ObjectKey(namespacedKind, namespace: namespace, name: name)
   }
 
-  private static func role(_ tokens: [String]) -> JSONObject {
+  private static func parseRole(_ tokens: [String]) -> JSONObject {
     var labels = defaultLabels
     var role = RBACV1.ClusterRole.empty
     for option in tokens.dropFirst(2) {
@@ -69,24 +69,24 @@ public struct BootstrapPolicy: Sendable {
       default: preconditionFailure("an unknown option: \(option)")
       }
     }
-    role.metadata = metadata(tokens, labels)
+    role.metadata = makeMetadata(tokens, labels)
     return role.json
   }
 
-  private static func binding(_ tokens: [String]) -> JSONObject {
+  private static func parseBinding(_ tokens: [String]) -> JSONObject {
     guard let to = tokens.firstIndex(of: "to") else {
       preconditionFailure("a binding is to somebody")
     }
-    let role = option("of", of: tokens) ?? tokens[1]
-    let kind: Kind = option("in", of: tokens) == nil ? .clusterRole : .role
+    let role = optionValue("of", of: tokens) ?? tokens[1]
+    let kind: Kind = optionValue("in", of: tokens) == nil ? .clusterRole : .role
     return RBACV1.ClusterRoleBinding {
-      $0.metadata = metadata(tokens, defaultLabels)
+      $0.metadata = makeMetadata(tokens, defaultLabels)
       $0.roleRef = .init { ($0.apiGroup, $0.kind, $0.name) = (group, kind.name, role) }
-      $0.subjects = tokens[(to + 1)...].map(subject)
+      $0.subjects = tokens[(to + 1)...].map(parseSubject)
     }.json
   }
 
-  private static func subject(_ text: String) -> RBACV1.Subject {
+  private static func parseSubject(_ text: String) -> RBACV1.Subject {
     let parts = text.split(byte: "/").map(String.init)
     guard parts.count == 3 else {
       return .init { ($0.apiGroup, $0.kind, $0.name) = (group, parts[0], parts[1]) }
@@ -94,8 +94,8 @@ public struct BootstrapPolicy: Sendable {
     return .init { ($0.kind, $0.namespace, $0.name) = (parts[0], parts[1], parts[2]) }
   }
 
-  private static func rule(_ tokens: [String]) -> PolicyRule {
-    let verbs = list(tokens[0]).flatMap { verb in
+  private static func parseRule(_ tokens: [String]) -> PolicyRule {
+    let verbs = splitAtCommas(tokens[0]).flatMap { verb in
       switch verb {
       case "read": ["get", "list", "watch"]
       case "write": ["create", "delete", "deletecollection", "patch", "update"]
@@ -103,22 +103,22 @@ public struct BootstrapPolicy: Sendable {
       default: [verb]
       }
     }
-    if tokens[1] == "at" { return PolicyRule(verbs: verbs.sorted(), paths: list(tokens[2])) }
+    if tokens[1] == "at" { return PolicyRule(verbs: verbs.sorted(), paths: splitAtCommas(tokens[2])) }
     precondition(tokens.count == 3 || tokens.count == 5 && tokens[3] == "=", "an unreadable rule")
     return PolicyRule(
-      verbs: verbs.sorted(), groups: list(tokens[1]).map { $0 == "core" ? "" : $0 },
-      resources: list(tokens[2]), names: tokens.count == 5 ? list(tokens[4]) : [])
+      verbs: verbs.sorted(), groups: splitAtCommas(tokens[1]).map { $0 == "core" ? "" : $0 },
+      resources: splitAtCommas(tokens[2]), names: tokens.count == 5 ? splitAtCommas(tokens[4]) : [])
   }
 
-  private static func list(_ text: String) -> [String] {
+  private static func splitAtCommas(_ text: String) -> [String] {
     text.split(byte: ",").map(String.init)
   }
 
   private static let defaultLabels = StringMap(["kubernetes.io/bootstrapping": "rbac-defaults"])
 
-  private static func metadata(_ tokens: [String], _ labels: StringMap) -> MetaV1.ObjectMeta {
+  private static func makeMetadata(_ tokens: [String], _ labels: StringMap) -> MetaV1.ObjectMeta {
     MetaV1.ObjectMeta {
-      ($0.name, $0.namespace, $0.labels) = (tokens[1], option("in", of: tokens) ?? "", labels)
+      ($0.name, $0.namespace, $0.labels) = (tokens[1], optionValue("in", of: tokens) ?? "", labels)
       $0.annotations[BootstrapPolicyReconciler.autoupdateAnnotation] = "true"
     }
   }

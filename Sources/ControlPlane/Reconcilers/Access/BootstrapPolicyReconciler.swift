@@ -11,7 +11,7 @@ import Registry
 public struct BootstrapPolicyReconciler: Reconciler {
   public let name = "bootstrap-policy"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.clusterRole), .objects(.clusterRoleBinding), .objects(.namespace), .objects(.role),
     .objects(.roleBinding),
   ]
@@ -40,28 +40,28 @@ public struct BootstrapPolicyReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     switch key {
     case .everything:
       let policy = BootstrapPolicy.kubernetes
       let intents =
-        policy.roles.compactMap { Self.intent($0.key, $0.object, in: view, Self.mergedRole) }
+        policy.roles.compactMap { Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedRole) }
         + policy.bindings.compactMap {
-          Self.intent($0.key, $0.object, in: view, Self.mergedBinding)
+          Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedBinding)
         }
-      return Plan(intents.map { Step([$0]) }, order: .independent)
+      return ReconcilePlan(intents.map { Step([$0]) }, order: .independent)
     case .key:
       guard view[Self.metricsReader] == nil,
         let role = BootstrapPolicy.kubernetes.roles.first(where: { $0.key == Self.metricsReader })
       else { return .nothing }
-      return Plan([Step([.create(.clusterRole, role.object)])])
+      return ReconcilePlan([Step([.create(.clusterRole, role.object)])])
     }
   }
 
-  private static func intent(
+  private static func createOrMergeIntent(
     _ key: ObjectKey, _ desired: JSONObject, in view: ClusterView,
     _ merge: (JSONObject, JSONObject) -> JSONObject
-  ) -> Intent? {
+  ) -> WriteIntent? {
     guard let old = view[key] else {
       let namespaceExists =
         !key.kind.isNamespaced || view[ObjectKey(.namespace, name: key.namespace)] != nil
@@ -85,7 +85,7 @@ public struct BootstrapPolicyReconciler: Reconciler {
       if role.aggregationRule == nil { role.aggregationRule = rule }
       return role.json
     }
-    let missing = PolicyRule.missing(
+    let missing = PolicyRule.uncoveredRules(
       from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: desired))
     if !missing.isEmpty { role.rules += missing.map { .init(value: $0.json) } }
     return role.json

@@ -4,10 +4,10 @@ public import ReconcilerKit
 
 /// Sets the rules of each ClusterRole with an aggregation rule to the union of the ClusterRoles
 /// that it selects (kube-controller-manager's clusterrole-aggregation controller).
-public struct RoleAggregation: Reconciler {
+public struct RoleAggregationReconciler: Reconciler {
   public let name = "clusterrole-aggregation"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.clusterRole)]
+  public let collections: [KeyCollection] = [.objects(.clusterRole)]
 
   public init() {}
 
@@ -16,7 +16,7 @@ public struct RoleAggregation: Reconciler {
   {
     guard let changed = new ?? old else { return [] }
     return view.objects(.clusterRole).compactMap { role in
-      let selectors = Self.selectors(of: role)
+      let selectors = Self.aggregationSelectors(of: role)
       let isAffected =
         role.key == changed.key
         || [old, new].contains { other in
@@ -28,11 +28,11 @@ public struct RoleAggregation: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let key) = key, let role = view[key], !role.meta.isBeingDeleted else {
       return .nothing
     }
-    let selectors = Self.selectors(of: role)
+    let selectors = Self.aggregationSelectors(of: role)
     guard !selectors.isEmpty else { return .nothing }
     var rules: [RBACV1.PolicyRule] = []
     var seen: Set<JSONValue> = []
@@ -46,10 +46,10 @@ public struct RoleAggregation: Reconciler {
     var updated = RBACV1.ClusterRole(role)
     guard rules != updated.rules else { return .nothing }
     updated.rules = rules
-    return Plan([Step([.update(from: role, to: updated.json)])])
+    return ReconcilePlan([Step([.update(from: role, to: updated.json)])])
   }
 
-  private static func selectors(of role: StoredObject) -> [LabelSelector] {
+  private static func aggregationSelectors(of role: StoredObject) -> [LabelSelector] {
     let selectors = RBACV1.ClusterRole(role).aggregationRule?.clusterRoleSelectors ?? []
     return selectors.map { LabelSelector($0) }.filter { !$0.isNothing }
   }

@@ -7,7 +7,7 @@ public import ReconcilerKit
 public struct PolicyStatusReconciler: Reconciler {
   public let name = "validatingadmissionpolicy-status"
   public let electsLeader = true
-  public let collections: [Collection] = .of([
+  public let collections: [KeyCollection] = .collections([
     .validatingAdmissionPolicy, .customResourceDefinition,
   ])
 
@@ -25,7 +25,7 @@ public struct PolicyStatusReconciler: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let key) = key, let policy = view[key] else { return .nothing }
     var updated = AnyKind.Object(policy)
     guard view.syncedRevision >= policy.modRevision else {
@@ -34,6 +34,6 @@ public struct PolicyStatusReconciler: Reconciler {
     updated.status.observedGeneration = policy.meta.generation
     updated.status.json["typeChecking"] = PolicyTypeCheck.status(of: policy.json, among: view.types)
     if policy.isEquivalent(to: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: policy, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: policy, to: updated.json)])])
   }
 }

@@ -13,7 +13,7 @@ public struct AutoscalerReconciler: Reconciler {
   public let name = "horizontal-pod-autoscaler"
   public let eventSource = "horizontal-pod-autoscaler"
   public let electsLeader = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
   private let settings: AutoscalerSettings
 
   /// The state that the leader holds in memory for each autoscaler.
@@ -28,7 +28,7 @@ public struct AutoscalerReconciler: Reconciler {
     self.settings = settings
     let targets = (ScaleTarget.kinds + [.apiService, .customResourceDefinition, .namespace]).filter(
       kinds.contains)
-    collections = .of([.event, .horizontalPodAutoscaler, .pod] + targets)
+    collections = .collections([.event, .horizontalPodAutoscaler, .pod] + targets)
   }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -38,7 +38,7 @@ public struct AutoscalerReconciler: Reconciler {
     return [.object(key)]
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard let autoscaler = autoscaler(at: key, in: view),
       let spec = AutoscalerSpec(autoscaler, settings)
     else {
@@ -52,7 +52,7 @@ public struct AutoscalerReconciler: Reconciler {
     if let last = savedState.lastDecision, last.spec == Autoscaler(autoscaler).spec,
       last.at.isWithin(settings.syncPeriod, before: context.now)
     {
-      return Plan(requeueAfter: settings.syncPeriod - last.at.distance(to: context.now))
+      return ReconcilePlan(requeueAfter: settings.syncPeriod - last.at.distance(to: context.now))
     }
     savedState.lastDecision = (context.now, Autoscaler(autoscaler).spec)
     let target: ScaleTarget
@@ -67,34 +67,34 @@ public struct AutoscalerReconciler: Reconciler {
       report.setUnableToScale(to: "get the target's current scale", error)
       report.warnings = [error]
       context.savedState = savedState
-      return Plan(report.steps(in: view), requeueAfter: settings.syncPeriod)
+      return ReconcilePlan(report.statusAndEventSteps(in: view), requeueAfter: settings.syncPeriod)
     }
     var decision = ScalingDecision(
       spec: spec, settings: settings, target: target,
-      history: history(of: target, in: savedState, context),
+      history: scalingHistory(of: target, in: savedState, context),
       report: AutoscalerReport(autoscaler, at: context.now))
     var request = target.usageRequest
     request.paths = spec.metrics.compactMap {
       CustomMetric($0, of: target.usageRequest, in: view)?.path
     }
-    guard let usage = decision.needsUsage ? usage(for: request, context) : .measured([]) else {
+    guard let usage = decision.needsUsage ? recentUsage(for: request, context) : .measured([]) else {
       return .requestingUsage(request)
     }
-    let steps = decision.steps(by: usage, in: view)
+    let steps = decision.planScalingSteps(by: usage, in: view)
     savedState.history = (target.object.meta.uid, decision.history)
     context.savedState = savedState
-    return Plan(steps, requeueAfter: settings.syncPeriod)
+    return ReconcilePlan(steps, requeueAfter: settings.syncPeriod)
   }
 
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let autoscaler = autoscaler(at: key, in: view) else { return .nothing }
     var report = AutoscalerReport(autoscaler, at: context.now)
     report.setUnableToScale(
       to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
     report.warnings = [AutoscalerFailure("FailedRescale", "\(rejection)")]
-    return Plan(report.steps(in: view))
+    return ReconcilePlan(report.statusAndEventSteps(in: view))
   }
 
   private func autoscaler(at key: WorkKey, in view: ClusterView) -> StoredObject? {
@@ -104,7 +104,7 @@ public struct AutoscalerReconciler: Reconciler {
     return autoscaler
   }
 
-  private func history(
+  private func scalingHistory(
     of target: ScaleTarget, in savedState: SavedState, _ context: PlanContext
   ) -> ScalingHistory {
     if context.plantedBug.is(.noStabilization) {
@@ -117,7 +117,7 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Returns the usage response if it is recent and matches the request.
-  private func usage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
+  private func recentUsage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
     guard let response = context.usage, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }

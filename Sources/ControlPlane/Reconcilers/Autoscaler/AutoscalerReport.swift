@@ -37,14 +37,14 @@ struct AutoscalerReport {
   }
 
   /// Returns the steps that write a changed status and record each new warning as an Event.
-  func steps(in view: ClusterView) -> [Step] {
+  func statusAndEventSteps(in view: ClusterView) -> [Step] {
     let isChanged = Autoscaler(autoscaler).status != status
-    return (isChanged ? [Step([update])] : []) + events(in: view)
+    return (isChanged ? [Step([update])] : []) + warningEventSteps(in: view)
   }
 
   /// Returns the steps that scale the target. The target, the status and the Event are written
   /// atomically.
-  func steps(
+  func rescaleSteps(
     scaling target: ScaleTarget, to replicas: Int64, because reason: String,
     in view: ClusterView
   ) -> [Step] {
@@ -53,18 +53,18 @@ struct AutoscalerReport {
       message: "New size: \(replicas); reason: \(reason)")
     // The scaling step is last, because a failed plan discards its history, which must include
     // every change.
-    return events(in: view) + [
-      Step([target.scaling(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
+    return warningEventSteps(in: view) + [
+      Step([target.scaleIntent(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
     ]
   }
 
-  private var update: Intent {
+  private var update: WriteIntent {
     var updated = Autoscaler(autoscaler)
     updated.status = status
     return .updateStatus(from: autoscaler, to: updated.json)
   }
 
-  private func events(in view: ClusterView) -> [Step] {
+  private func warningEventSteps(in view: ClusterView) -> [Step] {
     warnings.map {
       PlannedEvent(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
     }

@@ -30,7 +30,7 @@ struct AutoscalerSpec {
   }
 
   /// Whether the ratio of usage to target is within the tolerance around 1.
-  func tolerates(_ ratio: Double) -> Bool {
+  func isWithinTolerance(_ ratio: Double) -> Bool {
     1 - down.tolerance <= ratio && ratio <= 1 + up.tolerance
   }
 }
@@ -54,7 +54,7 @@ struct ScalingRules {
 
   /// Returns how many replicas the policies allow to be added or removed now. `replicasAgo` returns
   /// the replica count a given duration ago.
-  func allowedChange(_ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64)
+  func allowedReplicaChange(_ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64)
     -> Int64
   {
     let allowedChanges = policies.map { policy in

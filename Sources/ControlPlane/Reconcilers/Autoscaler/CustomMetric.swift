@@ -3,7 +3,7 @@ import ReconcilerKit
 
 /// A metric of the type `Pods`, `Object` or `External`.
 struct CustomMetric {
-  let subject: MetricSource.Subject
+  let subject: MetricSource.MetricSubject
   /// The target in thousandths.
   let target: Int64
   /// Whether the target is an average per replica rather than a total.
@@ -44,21 +44,21 @@ struct CustomMetric {
     "\(spec.object?.describedObject.kind ?? spec.type.lowercased()) metric \(identifier.name)"
   }
 
-  func failure(_ cause: String) -> AutoscalerFailure {
+  func makeFetchFailure(_ cause: String) -> AutoscalerFailure {
     AutoscalerFailure(
       "FailedGet\(spec.type)Metric", "unable to get metric \(identifier.name): \(cause)")
   }
 
-  func values(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128] {
+  func milliValues(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128] {
     do throws(MetricSource.Failure) {
-      return try source.get().values(in: outcome)
+      return try source.get().milliValues(in: outcome)
     } catch {
-      throw failure(error.text)
+      throw makeFetchFailure(error.text)
     }
   }
 
   /// Returns an entry of `status.currentMetrics`.
-  func status(milli: Int64) -> AutoscalingV2.MetricStatus {
+  func metricStatus(milli: Int64) -> AutoscalingV2.MetricStatus {
     let current = AutoscalingV2.MetricValueStatus {
       if isAverage {
         $0.averageValue = Quantity(milli: milli)

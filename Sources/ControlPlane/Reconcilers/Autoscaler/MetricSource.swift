@@ -11,7 +11,7 @@ struct MetricSource {
   let path: String
   private let isAdapter: Bool
 
-  enum Subject {
+  enum MetricSubject {
     case pods(LabelSelector)
     case object(AutoscalingV2.CrossVersionObjectReference)
     case external
@@ -25,7 +25,7 @@ struct MetricSource {
     "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
 
   init(
-    _ metric: AutoscalingV2.MetricIdentifier, of subject: Subject, in namespace: String,
+    _ metric: AutoscalingV2.MetricIdentifier, of subject: MetricSubject, in namespace: String,
     _ view: ClusterView
   ) throws(Failure) {
     let apis =
@@ -43,7 +43,7 @@ struct MetricSource {
             "there is no source of metrics; run 'keelson addon enable monitoring', or install a metrics adapter"
         )
       }
-      let query = try Self.query(metric, of: subject, in: namespace)
+      let query = try Self.prometheusQuery(metric, of: subject, in: namespace)
       (path, isAdapter) = (
         "\(Self.monitor)/api/v1/query?query=\(PercentEncoding.encoded(query))", false
       )
@@ -55,7 +55,7 @@ struct MetricSource {
   }
 
   private static func adapterPath(
-    _ metric: AutoscalingV2.MetricIdentifier, of subject: Subject, _ view: ClusterView
+    _ metric: AutoscalingV2.MetricIdentifier, of subject: MetricSubject, _ view: ClusterView
   ) throws(Failure) -> String {
     let encoded = PercentEncoding.encoded
     guard let selector = metric.selector.map({ try? LabelSelector(json: $0.value) }) ?? .everything
@@ -83,44 +83,44 @@ struct MetricSource {
 
   /// Returns a query for the gauge NAME, or else for the rate of the counter NAME_total. It reads
   /// no series of other namespaces.
-  private static func query(
-    _ metric: AutoscalingV2.MetricIdentifier, of subject: Subject, in namespace: String
+  private static func prometheusQuery(
+    _ metric: AutoscalingV2.MetricIdentifier, of subject: MetricSubject, in namespace: String
   ) throws(Failure) -> String {
-    func identifier(_ name: String) throws(Failure) -> String {
+    func validatedIdentifier(_ name: String) throws(Failure) -> String {
       let isValid =
         name.first?.isNumber == false
         && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_:".contains($0)) }
-      guard isValid else { throw Failure(text: "\(GoText.quoted(name)) is not a Prometheus name") }
+      guard isValid else { throw Failure(text: "\(GoStringFormatting.quoted(name)) is not a Prometheus name") }
       return name
     }
-    func matcher(_ name: String, _ relation: String, _ values: [String]) throws(Failure) -> String {
+    func labelMatcher(_ name: String, _ relation: String, _ values: [String]) throws(Failure) -> String {
       let patterns = values.map {
         $0.map { $0.isASCII && !$0.isLetter && !$0.isNumber ? "\\\($0)" : "\($0)" }.joined()
       }
-      return try identifier(name) + relation + GoText.quoted(patterns.joined(separator: "|"))
+      return try validatedIdentifier(name) + relation + GoStringFormatting.quoted(patterns.joined(separator: "|"))
     }
-    var (matchers, grouping) = ([try matcher("namespace", "=~", [namespace])], "")
+    var (matchers, grouping) = ([try labelMatcher("namespace", "=~", [namespace])], "")
     switch subject {
     case .pods: grouping = " by (pod) "
-    case .external: matchers = [try matcher("namespace", "=~", [namespace, ""])]
+    case .external: matchers = [try labelMatcher("namespace", "=~", [namespace, ""])]
     case .object(let object) where object.kind == "Namespace": break
     case .object(let object):
-      matchers.append(try matcher(object.kind.lowercased(), "=~", [object.name]))
+      matchers.append(try labelMatcher(object.kind.lowercased(), "=~", [object.name]))
     }
     for (name, value) in metric.selector?.matchLabels.entries ?? [] {
-      matchers.append(try matcher(name, "=~", [value]))
+      matchers.append(try labelMatcher(name, "=~", [value]))
     }
     for term in metric.selector?.matchExpressions ?? [] {
       // Prometheus treats an absent label as empty.
       let isEqual = term.operator == "In" || term.operator == "DoesNotExist"
-      matchers.append(try matcher(term.key, isEqual ? "=~" : "!~", term.values))
+      matchers.append(try labelMatcher(term.key, isEqual ? "=~" : "!~", term.values))
     }
-    let (name, labels) = (try identifier(metric.name), "{" + matchers.joined(separator: ",") + "}")
+    let (name, labels) = (try validatedIdentifier(metric.name), "{" + matchers.joined(separator: ",") + "}")
     return "sum\(grouping)(\(name)\(labels) or rate(\(name)_total\(labels)[2m]))"
   }
 
   /// Returns the values in thousandths, by the name of their pod or object.
-  func values(in outcome: UsageResponse.Outcome) throws(Failure) -> [String: Int128] {
+  func milliValues(in outcome: UsageResponse.Outcome) throws(Failure) -> [String: Int128] {
     guard case .measured(_, let documents) = outcome, let document = documents[path] else {
       throw Failure(text: "the metric was not read")
     }

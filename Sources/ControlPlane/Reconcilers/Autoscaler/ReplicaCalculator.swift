@@ -14,14 +14,14 @@ struct ReplicaCalculator {
   let usage: UsageResponse.Outcome
   let now: WallTime
 
-  struct Proposal {
+  struct ReplicaProposal {
     let replicas: Int64
     let title: String
     let status: AutoscalingV2.MetricStatus
   }
 
   /// The sums over a group of pods, in thousandths.
-  private struct Load {
+  private struct UsageTotals {
     var pods: Int128 = 0
     var used: Int128 = 0
     var requested: Int128 = 0
@@ -29,13 +29,13 @@ struct ReplicaCalculator {
     var average: Int64 { Int64(clamping: used / max(1, pods)) }
     var utilization: Int64 { Int64(Int32(clamping: used * 100 / max(1, requested))) }
 
-    mutating func add(_ other: Load) {
+    mutating func add(_ other: UsageTotals) {
       pods += other.pods
       used += other.used
       requested += other.requested
     }
 
-    func ratio(to target: ResourceMetric.Target) -> Double {
+    func usageRatio(to target: ResourceMetric.Target) -> Double {
       switch target {
       case .utilization(let percent): Double(utilization) / Double(percent)
       case .average(let milli): Double(average) / Double(milli)
@@ -43,7 +43,7 @@ struct ReplicaCalculator {
     }
 
     /// Uses integer arithmetic, so that an exact result is not rounded up.
-    func replicas(for target: ResourceMetric.Target) -> Int64 {
+    func desiredReplicas(for target: ResourceMetric.Target) -> Int64 {
       let (level, targetValue) =
         switch target {
         case .utilization(let percent): (Int128(utilization), Int128(percent))
@@ -53,56 +53,56 @@ struct ReplicaCalculator {
     }
 
     /// Returns the load if the same pods used their full request, and at least their target.
-    func assumingFullUsage(for target: ResourceMetric.Target) -> Load {
+    func assumingFullUsage(for target: ResourceMetric.Target) -> UsageTotals {
       let used =
         switch target {
         case .utilization(let percent): requested * Int128(max(100, percent)) / 100
         case .average(let milli): pods * Int128(milli)
         }
-      return Load(pods: pods, used: used, requested: requested)
+      return UsageTotals(pods: pods, used: used, requested: requested)
     }
   }
 
   /// The pods grouped by state. Only ready pods with metrics have a usage.
-  private struct PodGroups {
-    var ready = Load()
-    var unready = Load()
-    var missing = Load()
+  private struct PodsByState {
+    var ready = UsageTotals()
+    var unready = UsageTotals()
+    var missing = UsageTotals()
   }
 
-  func proposal(for metric: ResourceMetric) throws(AutoscalerFailure) -> Proposal {
+  func proposeReplicas(for metric: ResourceMetric) throws(AutoscalerFailure) -> ReplicaProposal {
     let groups = try podGroups(for: metric)
     guard groups.ready.pods > 0 else {
-      throw metric.failure("did not receive metrics for targeted pods (pods might be unready)")
+      throw metric.makeFetchFailure("did not receive metrics for targeted pods (pods might be unready)")
     }
     if case .utilization = metric.target, groups.ready.requested == 0 {
-      throw metric.failure("no metrics returned matched known pods")
+      throw metric.makeFetchFailure("no metrics returned matched known pods")
     }
-    return Proposal(
-      replicas: replicas(groups, for: metric.target), title: metric.title,
-      status: metric.status(
+    return ReplicaProposal(
+      replicas: desiredReplicas(groups, for: metric.target), title: metric.title,
+      status: metric.metricStatus(
         averageMilli: groups.ready.average, utilization: groups.ready.utilization))
   }
 
-  func proposal(for metric: CustomMetric) throws(AutoscalerFailure) -> Proposal {
-    let values = try metric.values(in: usage)
+  func proposeReplicas(for metric: CustomMetric) throws(AutoscalerFailure) -> ReplicaProposal {
+    let values = try metric.milliValues(in: usage)
     let (replicas, level): (Int64, Int64)
     if case .pods = metric.subject {
-      var groups = PodGroups()
+      var groups = PodsByState()
       for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
         if pod.pod?.phase == .pending {
           groups.unready.pods += 1
         } else if let value = values[pod.meta.name] {
-          groups.ready.add(Load(pods: 1, used: value))
+          groups.ready.add(UsageTotals(pods: 1, used: value))
         } else {
           groups.missing.pods += 1
         }
       }
       guard groups.ready.pods > 0 else {
-        throw metric.failure("no values were returned for the target's pods")
+        throw metric.makeFetchFailure("no values were returned for the target's pods")
       }
       (replicas, level) = (
-        self.replicas(groups, for: .average(milli: metric.target)), groups.ready.average
+        self.desiredReplicas(groups, for: .average(milli: metric.target)), groups.ready.average
       )
     } else {
       let total = Int128(Int64(clamping: values.values.reduce(0, +)))
@@ -110,17 +110,17 @@ struct ReplicaCalculator {
       let ready = pods.count { $0.pod?.phase == .running && $0.pod?.isReady == true }
       let (share, factor) = metric.isAverage ? (Int128(max(1, current)), 1) : (1, Int128(ready))
       let targetValue = Int128(metric.target)
-      let isWithinTolerance = spec.tolerates(Double(total) / Double(targetValue * share))
+      let isWithinTolerance = spec.isWithinTolerance(Double(total) / Double(targetValue * share))
       replicas =
         isWithinTolerance || factor == 0
         ? current : Int64(Int32(clamping: max(0, (total * factor + targetValue - 1) / targetValue)))
       level = Int64((total + share - 1) / share)
     }
-    return Proposal(replicas: replicas, title: metric.title, status: metric.status(milli: level))
+    return ReplicaProposal(replicas: replicas, title: metric.title, status: metric.metricStatus(milli: level))
   }
 
-  private func replicas(_ groups: PodGroups, for target: ResourceMetric.Target) -> Int64 {
-    let measured = groups.ready.ratio(to: target)
+  private func desiredReplicas(_ groups: PodsByState, for target: ResourceMetric.Target) -> Int64 {
+    let measured = groups.ready.usageRatio(to: target)
     var load = groups.ready
     if measured > 1 {
       load.add(groups.missing)
@@ -128,27 +128,27 @@ struct ReplicaCalculator {
     } else if measured < 1 {
       load.add(groups.missing.assumingFullUsage(for: target))
     }
-    let ratio = load.ratio(to: target)
-    guard !spec.tolerates(ratio), (ratio > 1) == (measured > 1) else { return current }
-    let replicas = load.replicas(for: target)
+    let ratio = load.usageRatio(to: target)
+    guard !spec.isWithinTolerance(ratio), (ratio > 1) == (measured > 1) else { return current }
+    let replicas = load.desiredReplicas(for: target)
     guard load.pods > groups.ready.pods else { return replicas }
     // The pod count may differ from the replica count, and estimated usage must not reverse the
     // scaling direction.
     return ratio > 1 ? max(current, replicas) : min(current, replicas)
   }
 
-  private func podGroups(for metric: ResourceMetric) throws(AutoscalerFailure) -> PodGroups {
+  private func podGroups(for metric: ResourceMetric) throws(AutoscalerFailure) -> PodsByState {
     let measured = try usageByUID(for: metric)
     guard !pods.isEmpty else {
-      throw metric.failure("no pods returned by selector while calculating replica count")
+      throw metric.makeFetchFailure("no pods returned by selector while calculating replica count")
     }
-    var podGroups = PodGroups()
+    var podGroups = PodsByState()
     for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
-      var load = Load(pods: 1)
-      if case .utilization = metric.target { load.requested = try metric.request(of: pod) }
+      var load = UsageTotals(pods: 1)
+      if case .utilization = metric.target { load.requested = try metric.totalResourceRequest(of: pod) }
       if pod.pod?.phase == .pending {
         podGroups.unready.add(load)
-      } else if let usage = measured[pod.meta.uid], let amount = metric.amount(of: usage) {
+      } else if let usage = measured[pod.meta.uid], let amount = metric.resourceUsage(of: usage) {
         if metric.resource == "cpu", isWarmingUp(pod, during: usage.window) {
           podGroups.unready.add(load)
         } else {
@@ -171,7 +171,7 @@ struct ReplicaCalculator {
     case .measured([], _): cause = "no metrics returned from resource metrics API"
     case .measured(let pods, _): return Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
     }
-    throw metric.failure("unable to get metrics for resource \(metric.resource): \(cause)")
+    throw metric.makeFetchFailure("unable to get metrics for resource \(metric.resource): \(cause)")
   }
 
   /// Whether a pod is still starting. Startup often uses CPU that more replicas would not reduce.

@@ -60,21 +60,21 @@ struct ResourceMetric {
     }
   }
 
-  func failure(_ cause: String) -> AutoscalerFailure {
+  func makeFetchFailure(_ cause: String) -> AutoscalerFailure {
     let measure = if case .average = target { "usage" } else { "utilization" }
     return AutoscalerFailure(
       "FailedGet\(type)Metric", "failed to get \(resource) \(measure): \(cause)")
   }
 
   /// Returns a pod's usage, or nil if the container is not running or the resource is not measured.
-  func amount(of pod: PodUsage) -> Int128? {
+  func resourceUsage(of pod: PodUsage) -> Int128? {
     let counted = pod.containers.filter { container == nil || $0.key == container }.values
     guard !counted.isEmpty, resource == "cpu" || resource == "memory" else { return nil }
     return counted.reduce(0) { $0 + Int128((resource == "cpu" ? $1.cpu : $1.memory).milliValue) }
   }
 
   /// Returns the total request of a pod's relevant containers, including sidecars.
-  func request(of pod: StoredObject) throws(AutoscalerFailure) -> Int128 {
+  func totalResourceRequest(of pod: StoredObject) throws(AutoscalerFailure) -> Int128 {
     func request(_ resources: CoreV1.ResourceRequirements) -> Int128? {
       resources.requests[resource].map { Int128(max(0, $0.milliValue)) }
     }
@@ -84,16 +84,16 @@ struct ResourceMetric {
       container == nil || $0.name == container
     }
     if let container, counted.isEmpty {
-      throw failure("container \(container) not found in Pod \(pod.meta.name)")
+      throw makeFetchFailure("container \(container) not found in Pod \(pod.meta.name)")
     }
     if let name = counted.first(where: { request($0.resources) == nil })?.name {
-      throw failure("missing request for \(resource) in container \(name) of Pod \(pod.meta.name)")
+      throw makeFetchFailure("missing request for \(resource) in container \(name) of Pod \(pod.meta.name)")
     }
     return counted.map(\.resources).compactMap(request).reduce(0, +)
   }
 
   /// Returns an entry of `status.currentMetrics`.
-  func status(averageMilli: Int64, utilization: Int64) -> AutoscalingV2.MetricStatus {
+  func metricStatus(averageMilli: Int64, utilization: Int64) -> AutoscalingV2.MetricStatus {
     var average = Quantity(milli: averageMilli)
     if resource == "memory", average.isInteger {
       average = Quantity(average.value, format: .binarySI)

@@ -56,7 +56,7 @@ struct ScaleTarget {
 
   /// Returns the autoscalers whose targets select any of these pods. Multiple autoscalers would
   /// conflict.
-  func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
+  func selectingAutoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
     let owners = pods.compactMap(\.meta.controller)
     let theirOwners = owners.compactMap { view.object(uid: $0.uid)?.meta.controller }
@@ -72,7 +72,7 @@ struct ScaleTarget {
     }
   }
 
-  func scaling(to replicas: Int64) -> Intent {
+  func scaleIntent(to replicas: Int64) -> WriteIntent {
     var json = object.json
     path.set(.number(replicas), in: &json)
     return .update(from: object, to: json)

@@ -20,23 +20,23 @@ struct ScalingDecision {
   /// Whether metrics are needed. A target outside the replica bounds is scaled regardless of usage.
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
-  mutating func steps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
+  mutating func planScalingSteps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
     report.setCondition(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
     report.status.currentReplicas = current
     report.status.json["currentMetrics"] = .null
-    guard let size = needsUsage ? size(by: usage, in: view) : sizeWithinBounds() else {
-      return report.steps(in: view)
+    guard let size = needsUsage ? desiredSize(by: usage, in: view) : sizeWithinBounds() else {
+      return report.statusAndEventSteps(in: view)
     }
     report.status.desiredReplicas = size.replicas
-    guard size.replicas != current else { return report.steps(in: view) }
+    guard size.replicas != current else { return report.statusAndEventSteps(in: view) }
     history.record(change: size.replicas - current, at: report.now)
     report.status.lastScaleTime = report.now
     report.setCondition(
       .ableToScale, true, "SucceededRescale",
       "the HPA controller was able to update the target scale to \(size.replicas)")
-    return report.steps(scaling: target, to: size.replicas, because: size.reason, in: view)
+    return report.rescaleSteps(scaling: target, to: size.replicas, because: size.reason, in: view)
   }
 
   private mutating func sizeWithinBounds() -> Size {
@@ -52,22 +52,22 @@ struct ScalingDecision {
   }
 
   /// Returns the desired size, or nil if the metrics allow no decision.
-  private mutating func size(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
+  private mutating func desiredSize(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
     let pods = target.pods(in: view)
-    guard checkUnambiguous(among: target.autoscalers(of: pods, in: view)) else { return nil }
+    guard checkSingleAutoscaler(among: target.selectingAutoscalers(of: pods, in: view)) else { return nil }
     let calculator = ReplicaCalculator(
       spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
     guard let proposal = highestProposal(of: calculator, in: view) else { return nil }
     report.setCondition(
       .scalingActive, true, "ValidMetricFound",
       "the HPA was able to successfully calculate a replica count from \(proposal.title)")
-    let replicas = limited(stabilized(proposal.replicas))
+    let replicas = applyScalingLimits(applyStabilization(proposal.replicas))
     return (
       replicas, replicas > current ? "\(proposal.title) above target" : "All metrics below target"
     )
   }
 
-  private mutating func checkUnambiguous(among autoscalers: [StoredObject]) -> Bool {
+  private mutating func checkSingleAutoscaler(among autoscalers: [StoredObject]) -> Bool {
     guard autoscalers.count > 1 else { return true }
     let names = autoscalers.map { "\($0.meta.namespace)/\($0.meta.name)" }.joined(separator: " ")
     let message = "pods by selector \(target.selector) are controlled by multiple HPAs: [\(names)]"
@@ -80,17 +80,17 @@ struct ScalingDecision {
 
   private mutating func highestProposal(
     of calculator: ReplicaCalculator, in view: ClusterView
-  ) -> ReplicaCalculator.Proposal? {
-    var highest: ReplicaCalculator.Proposal?
+  ) -> ReplicaCalculator.ReplicaProposal? {
+    var highest: ReplicaCalculator.ReplicaProposal?
     var statuses: [AutoscalingV2.MetricStatus] = []
     var failures: [(metric: AutoscalingV2.MetricSpec, failure: AutoscalerFailure)] = []
     for metric in spec.metrics {
       do {
         let proposal =
           if let custom = CustomMetric(metric, of: target.usageRequest, in: view) {
-            try calculator.proposal(for: custom)
+            try calculator.proposeReplicas(for: custom)
           } else {
-            try calculator.proposal(for: try ResourceMetric(metric))
+            try calculator.proposeReplicas(for: try ResourceMetric(metric))
           }
         if proposal.replicas > highest?.replicas ?? -1 { highest = proposal }
         statuses.append(proposal.status)
@@ -113,18 +113,18 @@ struct ScalingDecision {
       AutoscalerFailure(
         "FailedComputeMetricsReplicas",
         "invalid metrics (\(failures.count) invalid out of \(statuses.count)), first error is: "
-          + "failed to get \(Self.subject(of: metric)) metric value: \(first.message)"))
+          + "failed to get \(Self.metricDescription(of: metric)) metric value: \(first.message)"))
     return nil
   }
 
-  private static func subject(of metric: AutoscalingV2.MetricSpec) -> String {
+  private static func metricDescription(of metric: AutoscalingV2.MetricSpec) -> String {
     if let name = metric.resource?.name { return "\(name) resource" }
     if let name = metric.containerResource?.container { return "\(name) container" }
     return metric.type.lowercased()
   }
 
-  private mutating func stabilized(_ proposed: Int64) -> Int64 {
-    let replicas = history.stabilize(proposed, from: current, by: spec, at: report.now)
+  private mutating func applyStabilization(_ proposed: Int64) -> Int64 {
+    let replicas = history.stabilizeRecommendation(proposed, from: current, by: spec, at: report.now)
     let (reason, message) =
       if replicas == proposed {
         ("ReadyForNewScale", "recommended size matches current size")
@@ -145,8 +145,8 @@ struct ScalingDecision {
     return replicas
   }
 
-  private mutating func limited(_ desired: Int64) -> Int64 {
-    let allowedRange = history.allowedRange(from: current, by: spec, at: report.now)
+  private mutating func applyScalingLimits(_ desired: Int64) -> Int64 {
+    let allowedRange = history.allowedReplicaRange(from: current, by: spec, at: report.now)
       .clamped(to: spec.minReplicas...spec.maxReplicas)
     let replicas = min(max(desired, allowedRange.lowerBound), allowedRange.upperBound)
     guard replicas != desired else {

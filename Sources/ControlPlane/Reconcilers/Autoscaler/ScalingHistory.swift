@@ -16,14 +16,14 @@ struct ScalingHistory: Sendable {
   }
 
   /// Records a recommendation, and returns the size after applying the stabilization windows.
-  mutating func stabilize(
+  mutating func stabilizeRecommendation(
     _ replicas: Int64, from current: Int64, by spec: AutoscalerSpec, at now: WallTime
   ) -> Int64 {
-    func recent(_ window: Duration) -> [Int64] {
+    func recentRecommendations(_ window: Duration) -> [Int64] {
       recommendations.filter { $0.time.isWithin(window, before: now) }.map(\.replicas)
     }
-    let lowest = recent(spec.up.window).reduce(replicas, min)
-    let highest = recent(spec.down.window).reduce(replicas, max)
+    let lowest = recentRecommendations(spec.up.window).reduce(replicas, min)
+    let highest = recentRecommendations(spec.down.window).reduce(replicas, max)
     let longest = max(spec.up.window, spec.down.window)
     recommendations.removeAll { $0.replicas == replicas || !$0.time.isWithin(longest, before: now) }
     recommendations.append((now, replicas))
@@ -36,7 +36,7 @@ struct ScalingHistory: Sendable {
   }
 
   /// Returns the range of sizes that the scaling rate limits allow now.
-  func allowedRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<
+  func allowedReplicaRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<
     Int64
   > {
     guard spec.hasBehavior else { return 0...max(2 * current, 4) }
@@ -44,8 +44,8 @@ struct ScalingHistory: Sendable {
       let change = changes.filter { $0.time.isWithin(period, before: now) }.map(\.by).reduce(0, +)
       return Int64(Int32(clamping: max(0, current - change)))
     }
-    let fewer = spec.down.allowedChange(.down, from: current, replicasAgo: past)
-    let more = spec.up.allowedChange(.up, from: current, replicasAgo: past)
+    let fewer = spec.down.allowedReplicaChange(.down, from: current, replicasAgo: past)
+    let more = spec.up.allowedReplicaChange(.up, from: current, replicasAgo: past)
     return (current - fewer)...(current + more)
   }
 }

@@ -10,11 +10,11 @@ public struct CertificateSigners: Sendable {
   public var validityMax = Duration.seconds(365 * 86_400)
 
   /// Returns the certificate as PEM.
-  public typealias Sign = @Sendable (Template) -> Result<Bytes, SigningError>
+  public typealias Sign = @Sendable (CertificateTemplate) -> Result<Bytes, SigningError>
 
   /// The contents of a certificate to issue.
-  public struct Template: Hashable, Sendable {
-    public let names: RequestedNames
+  public struct CertificateTemplate: Hashable, Sendable {
+    public let names: CertificateRequestNames
     /// The key usages as spelled in the request, such as `client auth` or `digital signature`.
     public let usages: [String]
     public let validity: ClosedRange<WallTime>

@@ -13,7 +13,7 @@ import Registry
 public struct NodeCertificateApprover: Reconciler {
   public let name = "csrapproving"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.certificateSigningRequest), .objects(.clusterRole), .objects(.clusterRoleBinding),
     .objects(.node),
   ]
@@ -24,39 +24,39 @@ public struct NodeCertificateApprover: Reconciler {
     -> [WorkKey]
   {
     guard [.clusterRole, .clusterRoleBinding].contains(new?.objectKey?.kind) else {
-      return SigningRequest.keys(of: new)
+      return SigningRequest.workKeys(of: new)
     }
     return view.objects(.certificateSigningRequest)
       .filter { Self.awaitsApproval(SigningRequest($0.json)) }.map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
-    guard Self.awaitsApproval(request), let names = request.names(),
+    guard Self.awaitsApproval(request), let names = request.requestedNames(),
       SignerPolicy.violation(of: .nodeClient, to: names, usages: request.usages) == nil
     else { return .nothing }
-    let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasBytes(
+    let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasSameBytes(
       of: names.commonName)
-    let renewalGrant = isRenewal ? Self.grant(of: "selfnodeclient", to: stored, in: view) : nil
-    guard let grant = renewalGrant ?? Self.grant(of: "nodeclient", to: stored, in: view) else {
+    let renewalGrant = isRenewal ? Self.authorizingBindingAndRole(of: "selfnodeclient", to: stored, in: view) : nil
+    guard let grant = renewalGrant ?? Self.authorizingBindingAndRole(of: "nodeclient", to: stored, in: view) else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
     let node = ObjectKey(.node, name: name)
     if !isRenewal, view[node] != nil {
-      let denied = SigningRequest.Decision.denied.added(
+      let denied = SigningRequest.Decision.denied.addingCondition(
         to: stored, reason: "NodeExists",
         message: "The Node \(name) already exists. Delete it first, or use another name.")
-      return Plan([Step([.updateSubresource(from: stored, to: denied, .approval)])])
+      return ReconcilePlan([Step([.updateSubresource(from: stored, to: denied, .approval)])])
     }
     let clientKind = renewalGrant == nil ? "kubelet" : "self kubelet"
-    let approved = SigningRequest.Decision.approved.added(
+    let approved = SigningRequest.Decision.approved.addingCondition(
       to: stored, reason: "AutoApproved",
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
     // The view may still contain a permission that has been revoked.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
-    return Plan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
+    return ReconcilePlan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
   }
 
   private static func awaitsApproval(_ request: SigningRequest) -> Bool {
@@ -64,7 +64,7 @@ public struct NodeCertificateApprover: Reconciler {
   }
 
   /// Finds a binding and its role that let the requester create the subresource.
-  private static func grant(
+  private static func authorizingBindingAndRole(
     of subresource: String, to request: StoredObject, in view: ClusterView
   ) -> [StoredObject]? {
     let kind = Kind.certificateSigningRequest
@@ -74,7 +74,7 @@ public struct NodeCertificateApprover: Reconciler {
     let requester = CertificatesV1.CertificateSigningRequest(request).spec
     for binding in view.objects(.clusterRoleBinding) {
       let fields = RBACV1.ClusterRoleBinding(binding)
-      guard fields.subjects.contains(where: requester.isRequester(by:)),
+      guard fields.subjects.contains(where: requester.isRequesterMatched(by:)),
         let role = view[ObjectKey(.clusterRole, name: fields.roleRef.name)],
         PolicyRule.rules(of: role.json).contains(where: { $0.allows(attributes) })
       else { continue }
@@ -85,13 +85,13 @@ public struct NodeCertificateApprover: Reconciler {
 }
 
 extension CertificatesV1.CertificateSigningRequestSpec {
-  fileprivate func isRequester(by subject: RBACV1.Subject) -> Bool {
+  fileprivate func isRequesterMatched(by subject: RBACV1.Subject) -> Bool {
     guard !subject.name.isEmpty, !username.isEmpty else { return false }
     switch subject.kind {
-    case "User": return username.hasBytes(of: subject.name)
-    case "Group": return groups.contains { $0.hasBytes(of: subject.name) }
+    case "User": return username.hasSameBytes(of: subject.name)
+    case "Group": return groups.contains { $0.hasSameBytes(of: subject.name) }
     case "ServiceAccount":
-      return username.hasBytes(of: "system:serviceaccount:\(subject.namespace):\(subject.name)")
+      return username.hasSameBytes(of: "system:serviceaccount:\(subject.namespace):\(subject.name)")
     default: return false
     }
   }

@@ -13,7 +13,7 @@ enum SignerPolicy {
 
   /// Returns the reason why the signer must not certify these names and usages, or nil if it may.
   static func violation(
-    of signer: SigningRequest.Signer, to names: RequestedNames, usages: [String]
+    of signer: SigningRequest.Signer, to names: CertificateRequestNames, usages: [String]
   ) -> String? {
     let purpose = signer == .nodeServing ? "server auth" : "client auth"
     let allowed = [purpose, "digital signature", "key encipherment"]
@@ -36,7 +36,7 @@ enum SignerPolicy {
       ? "\(names.commonName) is reserved for the API servers" : nil
   }
 
-  private static func violation(forNode names: RequestedNames, isServing: Bool) -> String? {
+  private static func violation(forNode names: CertificateRequestNames, isServing: Bool) -> String? {
     guard names.organizations == ["system:nodes"] else {
       return "subject organization is not system:nodes"
     }
@@ -52,7 +52,7 @@ enum SignerPolicy {
 
   /// Rejects the names of other nodes, which API servers verify, and the names and addresses of the
   /// `kubernetes` Service, because pods trust this signer's CA.
-  static func violation(forServing names: RequestedNames, in view: ClusterView) -> String? {
+  static func violation(forServing names: CertificateRequestNames, in view: ClusterView) -> String? {
     let hosts = names.alternativeNames.filter { $0.form == .host }.map {
       $0.value.text.lowercased()
     }

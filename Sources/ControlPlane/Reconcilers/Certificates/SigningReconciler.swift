@@ -9,7 +9,7 @@ public import ReconcilerKit
 public struct SigningReconciler: Reconciler {
   public let name = "csrsigning"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.certificateSigningRequest), .objects(.node), .objects(.service),
   ]
   private let signers: CertificateSigners
@@ -26,11 +26,11 @@ public struct SigningReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    SigningRequest.keys(of: new)
+    SigningRequest.workKeys(of: new)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
@@ -40,14 +40,14 @@ public struct SigningReconciler: Reconciler {
       return .waiting(for: stored.modRevision)
     }
     var updated = CertificatesV1.CertificateSigningRequest(stored)
-    switch template(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
+    switch certificateTemplate(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
     case .success(let pem):
       updated.status.certificate = Base64.encode(pem)
     case .failure(let failure):
-      updated.json = SigningRequest.Decision.failed.added(
+      updated.json = SigningRequest.Decision.failed.addingCondition(
         to: stored, reason: "SignerValidationFailure", message: failure.message)
     }
-    return Plan([Step([.updateStatus(from: stored, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: stored, to: updated.json)])])
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
@@ -55,11 +55,11 @@ public struct SigningReconciler: Reconciler {
     return request[.approved] != nil
   }
 
-  private func template(
+  private func certificateTemplate(
     for request: SigningRequest, of signer: SigningRequest.Signer, in view: ClusterView,
     now: WallTime
-  ) -> Result<CertificateSigners.Template, CertificateSigners.SigningError> {
-    guard let names = request.names() else {
+  ) -> Result<CertificateSigners.CertificateTemplate, CertificateSigners.SigningError> {
+    guard let names = request.requestedNames() else {
       return .failure(
         .init("spec.request is not a valid PKCS #10 request; create one with `openssl req -new`"))
     }

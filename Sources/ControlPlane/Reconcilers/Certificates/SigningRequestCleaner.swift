@@ -9,7 +9,7 @@ public import ReconcilerKit
 public struct SigningRequestCleaner: Reconciler {
   public let name = "csrcleaner"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.certificateSigningRequest)]
+  public let collections: [KeyCollection] = [.objects(.certificateSigningRequest)]
 
   private static let completedLifetime = Duration.seconds(3600)
   private static let pendingLifetime = Duration.seconds(86_400)
@@ -19,11 +19,11 @@ public struct SigningRequestCleaner: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    SigningRequest.keys(of: new)
+    SigningRequest.workKeys(of: new)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     let decisions = SigningRequest.Decision.allCases.compactMap {
       request[$0]?.lastUpdateTime
@@ -32,6 +32,6 @@ public struct SigningRequestCleaner: Reconciler {
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
     let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
     return remaining > .zero
-      ? Plan(requeueAfter: remaining) : Plan([Step([.delete(stored, DeleteOptions())])])
+      ? ReconcilePlan(requeueAfter: remaining) : ReconcilePlan([Step([.delete(stored, DeleteOptions())])])
   }
 }

@@ -27,7 +27,7 @@ struct ControllerRevision {
     return CoreV1.PodTemplateSpec(patch.spec.template.json.without("$patch"))
   }
 
-  static func name(of set: StoredObject, hash: String) -> String {
+  static func revisionName(of set: StoredObject, hash: String) -> String {
     "\(set.meta.name.prefix(prefixBytesMax))-\(hash)"
   }
 
@@ -39,19 +39,19 @@ struct ControllerRevision {
     let hashLabel = set.objectKey?.kind == .daemonSet ? podLabel : "controller.kubernetes.io/hash"
     var revision = AppsV1.ControllerRevision.empty
     revision.metadata = MetaV1.ObjectMeta {
-      ($0.name, $0.namespace) = (name(of: set, hash: hash), set.meta.namespace)
+      ($0.name, $0.namespace) = (revisionName(of: set, hash: hash), set.meta.namespace)
       $0.labels = template.metadata.labels
       $0.labels[hashLabel] = hash
       $0.annotations = AnyKind.Object(set).metadata.annotations
       $0.annotations[DeletionProtection.annotation] = nil
       $0.ownerReferences = set.controllerReferences
     }
-    (revision.data, revision.revision) = (patch(to: template), number)
+    (revision.data, revision.revision) = (revisionData(to: template), number)
     return revision.json
   }
 
   /// Returns the `data` of a revision.
-  static func patch(to template: CoreV1.PodTemplateSpec) -> JSONObject? {
+  static func revisionData(to template: CoreV1.PodTemplateSpec) -> JSONObject? {
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
     // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
     // and which lacks the empty `creationTimestamp` that earlier releases stored.

@@ -11,7 +11,7 @@ public enum RestoredRevision {
   static let annotation = "keelson.dev/initial-revision"
 
   /// Returns a ControllerRevision without an owner for an earlier version of a StatefulSet.
-  public static func json(named name: String, of earlier: JSONObject) -> JSONObject {
+  public static func makeRevisionJSON(named name: String, of earlier: JSONObject) -> JSONObject {
     let set = AppsV1.StatefulSet(earlier)
     var revision = AppsV1.ControllerRevision.empty
     revision.metadata = MetaV1.ObjectMeta {
@@ -19,7 +19,7 @@ public enum RestoredRevision {
       $0.labels = set.spec.template.metadata.labels
       $0.annotations[annotation] = "true"
     }
-    (revision.data, revision.revision) = (ControllerRevision.patch(to: set.spec.template), 1)
+    (revision.data, revision.revision) = (ControllerRevision.revisionData(to: set.spec.template), 1)
     return revision.json
   }
 }

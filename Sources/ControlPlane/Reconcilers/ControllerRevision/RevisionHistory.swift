@@ -31,7 +31,7 @@ struct RevisionHistory {
 
   /// Returns the labels whose pods need no update. Users can create revisions too, so several may
   /// have the current template.
-  func upToDate(among labels: Set<String>) -> Set<String> {
+  func upToDateRevisionLabels(among labels: Set<String>) -> Set<String> {
     labels.filter { self[$0].map(isUpToDate) == true }
   }
 
@@ -50,8 +50,8 @@ struct RevisionHistory {
       return Step([.update(from: existing, to: renumbered.json)], guards: [.unchanged(set)])
     }
     let collisions = AnyKind.Workload(set).status.collisionCount?.asCount ?? 0
-    let hash = TemplateHash.text(of: template.value, collisions: collisions)
-    let name = ControllerRevision.name(of: set, hash: hash)
+    let hash = TemplateHash.hashString(of: template.value, collisions: collisions)
+    let name = ControllerRevision.revisionName(of: set, hash: hash)
     if let other = view[set.siblingKey(.controllerRevision, name)] {
       var updated = AnyKind.Workload(set)
       updated.status.collisionCount = collisions + 1
@@ -63,7 +63,7 @@ struct RevisionHistory {
 
   /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest revision and those in
   /// use are retained and not counted.
-  func trim(keeping labelsInUse: Set<String>) -> [Step] {
+  func pruneSteps(keeping labelsInUse: Set<String>) -> [Step] {
     let limit = AnyKind.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
     let unused = revisions.dropLast().filter {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted

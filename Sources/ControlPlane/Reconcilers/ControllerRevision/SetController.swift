@@ -10,20 +10,20 @@ import Registry
 /// A plan consists of the first of these stages that has any writes:
 ///
 ///     adopt and release --> record the template --> pods --> status --> trim the history
-protocol SetController: WorkloadController {
+protocol RevisionedSetController: WorkloadController {
   /// Returns whether a pod whose labels match can belong to the set.
   func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool
-  func decide(for set: SetSnapshot, in view: ClusterView, context: inout PlanContext) -> SetDecision
+  func planPodChanges(for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext) -> WorkloadSetDecision
   /// Returns the status of a set that is being deleted, or nil to leave it unchanged. Its revisions
   /// may already be deleted.
   func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject?
   /// Returns the Event that reports a rejected step. The controller watches Events to avoid
   /// duplicates.
-  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
+  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
 }
 
 /// The decision of a `SetController` for one set.
-struct SetDecision {
+struct WorkloadSetDecision {
   /// The steps, which are independent of each other.
   var steps: [Step] = []
   /// The set's `status` before these steps.
@@ -32,20 +32,20 @@ struct SetDecision {
   var requeueDelays: [Duration] = []
 }
 
-extension SetController {
+extension RevisionedSetController {
   var owns: [Kind] { [.controllerRevision, .pod] }
 
   func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
     nil
   }
 
-  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     if owner.meta.isBeingDeleted {
-      let pods = ControllerRefManager.controlled(.pod, by: owner, in: view)
+      let pods = ControllerRefManager.controlledObjects(.pod, by: owner, in: view)
       let status = status(ofTerminating: owner, pods: pods, now: context.now)
-      return status.map { Plan(statusSteps($0, of: owner)) } ?? .nothing
+      return status.map { ReconcilePlan(statusSteps($0, of: owner)) } ?? .nothing
     }
-    guard let (selector, revisions, pods) = claimObjects(by: owner, in: view) else {
+    guard let (selector, revisions, pods) = claimRevisionsAndPods(by: owner, in: view) else {
       return .nothing
     }
     // A stale view would miss the pods that a previous set orphaned, and create duplicates.
@@ -53,21 +53,21 @@ extension SetController {
       return .waiting(for: owner.createRevision)
     }
     let ownershipSteps = revisions.steps + pods.steps
-    guard ownershipSteps.isEmpty else { return .burst(of: ownershipSteps) }
+    guard ownershipSteps.isEmpty else { return .limitedToBurst(of: ownershipSteps) }
     let control = PodControl(of: owner)
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
-    guard let set = SetSnapshot(owner, history: history, pods: pods.owned, now: context.now) else {
-      return Plan(
-        control.droppingUnselected([history.recordTemplateStep(in: view)], by: selector, in: view))
+    guard let set = WorkloadSetSnapshot(owner, history: history, pods: pods.owned, now: context.now) else {
+      return ReconcilePlan(
+        control.droppingUnselectedCreations([history.recordTemplateStep(in: view)], by: selector, in: view))
     }
-    let decision = decide(for: set, in: view, context: &context)
-    var steps = control.droppingUnselected(decision.steps, by: selector, in: view)
+    let decision = planPodChanges(for: set, in: view, context: &context)
+    var steps = control.droppingUnselectedCreations(decision.steps, by: selector, in: view)
     if steps.isEmpty { steps = statusSteps(decision.status, of: owner) }
     if steps.isEmpty {
       let current = AppsV1.StatefulSetStatus(decision.status).currentRevision
-      steps = history.trim(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
+      steps = history.pruneSteps(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
     }
-    var plan = Plan.burst(of: steps)
+    var plan = ReconcilePlan.limitedToBurst(of: steps)
     let requeueDelays = decision.requeueDelays + set.pods.compactMap(\.timeUntilAvailable)
     plan.requeueAfter = requeueDelays.filter { $0 > .zero }.min()
     return plan
@@ -77,24 +77,24 @@ extension SetController {
   /// step is rejected.
   func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let owner = owner(at: key, in: view),
-      let (_, revisions, pods) = claimObjects(by: owner, in: view)
+      let (_, revisions, pods) = claimRevisionsAndPods(by: owner, in: view)
     else { return .nothing }
-    let event = warning(of: rejection, for: owner)
+    let event = rejectionEvent(of: rejection, for: owner)
     // A daemon pod has a new name in each attempt, so the rejection message differs too.
     let isNewEvent = event.isUnrecorded(in: view, ignoringMessage: kind == .daemonSet)
     var steps = isNewEvent ? [Step([], event: event)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
-    if let set = SetSnapshot(owner, history: history, pods: pods.owned, now: context.now) {
-      steps += statusSteps(decide(for: set, in: view, context: &context).status, of: owner)
+    if let set = WorkloadSetSnapshot(owner, history: history, pods: pods.owned, now: context.now) {
+      steps += statusSteps(planPodChanges(for: set, in: view, context: &context).status, of: owner)
     }
-    return Plan(steps)
+    return ReconcilePlan(steps)
   }
 
   /// Adopts and releases the set's revisions and pods. Returns nil for a set that is malformed or
   /// being deleted.
-  private func claimObjects(
+  private func claimRevisionsAndPods(
     by set: StoredObject, in view: ClusterView
   ) -> (selector: LabelSelector, revisions: ControllerRefManager, pods: ControllerRefManager)? {
     guard PodControl(of: set).canCreatePods(in: view), let selector = LabelSelector(ofWorkload: set)

@@ -4,11 +4,11 @@ import Objects
 
 /// A snapshot of a StatefulSet or DaemonSet and its pods, whose current template is recorded as a
 /// revision.
-struct SetSnapshot {
+struct WorkloadSetSnapshot {
   let object: StoredObject
   let history: RevisionHistory
   let updateRevision: ControllerRevision
-  let pods: [SetPod]
+  let pods: [WorkloadSetPod]
   let now: WallTime
 
   /// Returns nil if the history does not contain the current template yet.
@@ -18,10 +18,10 @@ struct SetSnapshot {
     self.history = history
     self.updateRevision = updateRevision
     self.now = now
-    let upToDate = history.upToDate(among: Set(pods.lazy.map(\.revisionLabel)))
+    let upToDate = history.upToDateRevisionLabels(among: Set(pods.lazy.map(\.revisionLabel)))
     let minReadySeconds = max(0, AnyKind.Workload(object).spec.minReadySeconds)
     self.pods = pods.map { pod in
-      SetPod(
+      WorkloadSetPod(
         object: pod, isUpdated: upToDate.contains(pod.revisionLabel),
         timeUntilAvailable: pod.pod?.timeUntilAvailable(minReadySeconds: minReadySeconds, now: now))
     }
@@ -29,7 +29,7 @@ struct SetSnapshot {
 }
 
 /// A pod of a StatefulSet or DaemonSet, with its rollout state.
-struct SetPod {
+struct WorkloadSetPod {
   let object: StoredObject
   let isUpdated: Bool
   /// The remaining part of `minReadySeconds`, or nil if the pod is not ready.

@@ -7,7 +7,7 @@ import ReconcilerKit
 ///
 /// A Job from `kubectl create job --from` belongs to the CronJob and its history, but is never
 /// active: as in Kubernetes, it neither blocks a scheduled start nor is replaced by one.
-struct CronHistory {
+struct CronJobHistory {
   let cronJob: StoredObject
   let jobs: [StoredObject]
   /// The unfinished Jobs that the schedule started.
@@ -22,7 +22,7 @@ struct CronHistory {
 
   init(of cronJob: StoredObject, in view: ClusterView) {
     self.cronJob = cronJob
-    jobs = ControllerRefManager.controlled(.job, by: cronJob, in: view)
+    jobs = ControllerRefManager.controlledObjects(.job, by: cronJob, in: view)
     let unfinished = jobs.filter { JobCompletion($0) == nil }
     active = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] != nil }
     manual = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] == nil }
@@ -41,7 +41,7 @@ struct CronHistory {
   func statusSteps() -> [Step] {
     var updated = BatchV1.CronJob(cronJob)
     let stored = updated.status
-    let successes = finished(.complete).map { BatchV1.Job($0).status.completionTime }
+    let successes = finishedJobs(.complete).map { BatchV1.Job($0).status.completionTime }
     updated.status.active = active.map(Self.reference)
     updated.status.lastSuccessfulTime = (successes + [stored.lastSuccessfulTime]).compactMap(\.self)
       .max()
@@ -54,28 +54,28 @@ struct CronHistory {
 
   /// Deletes the oldest finished Jobs beyond the two history limits.
   func cleanupSteps() -> [Step] {
-    func surplus(_ result: JobCompletion.Result, beyond limit: Int64?) -> [StoredObject] {
+    func jobsToPrune(_ result: JobCompletion.Result, beyond limit: Int64?) -> [StoredObject] {
       guard let limit = limit?.asCount else { return [] }
-      let started = finished(result).filter { !$0.meta.isBeingDeleted }.map {
+      let started = finishedJobs(result).filter { !$0.meta.isBeingDeleted }.map {
         (job: $0, time: BatchV1.Job($0).status.startTime?.milliseconds ?? .max)
       }
       return started.sorted { $0.time < $1.time }.dropLast(Int(limit)).map(\.job)
     }
     let spec = BatchV1.CronJob(cronJob).spec
     let jobs =
-      surplus(.complete, beyond: spec.successfulJobsHistoryLimit)
-      + surplus(.failed, beyond: spec.failedJobsHistoryLimit)
-    return jobs.prefix(PodControl.burst).map(delete)
+      jobsToPrune(.complete, beyond: spec.successfulJobsHistoryLimit)
+      + jobsToPrune(.failed, beyond: spec.failedJobsHistoryLimit)
+    return jobs.prefix(PodControl.burst).map(deleteStep)
   }
 
-  func delete(_ job: StoredObject) -> Step {
+  func deleteStep(_ job: StoredObject) -> Step {
     Step(
       [.delete(job, DeleteOptions(propagation: .background))], guards: [.unchanged(cronJob)],
       event: PlannedEvent(
         regarding: cronJob, reason: "SuccessfulDelete", message: "Deleted job \(job.meta.name)"))
   }
 
-  private func finished(_ result: JobCompletion.Result) -> [StoredObject] {
+  private func finishedJobs(_ result: JobCompletion.Result) -> [StoredObject] {
     jobs.filter { JobCompletion($0)?.result == result }
   }
 

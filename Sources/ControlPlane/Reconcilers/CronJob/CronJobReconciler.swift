@@ -22,41 +22,41 @@ public struct CronJobReconciler: WorkloadController {
 
   public func plan(
     for cronJob: StoredObject, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard PodControl(of: cronJob).canCreatePods(in: view) else { return .nothing }
-    let history = CronHistory(of: cronJob, in: view)
+    let history = CronJobHistory(of: cronJob, in: view)
     // The status is updated first, because it reports on Jobs that are about to be deleted.
     let status = history.statusSteps()
-    guard status.isEmpty else { return Plan(status) }
+    guard status.isEmpty else { return ReconcilePlan(status) }
     let removals = history.cleanupSteps()
-    guard removals.isEmpty else { return Plan(removals, order: .independent) }
-    var plan = Self.schedule(cronJob, history, in: view, context: context)
-    plan.steps = Plan.recording(history.warnings, in: view).steps + plan.steps
+    guard removals.isEmpty else { return ReconcilePlan(removals, order: .independent) }
+    var plan = Self.planScheduledJob(cronJob, history, in: view, context: context)
+    plan.steps = ReconcilePlan.recording(history.warnings, in: view).steps + plan.steps
     return plan
   }
 
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let cronJob = owner(at: key, in: view) else { return .nothing }
     let message = "Error creating job: \(rejection.message)"
     return .recording([.warning(cronJob, "FailedCreate", message)], in: view)
   }
 
-  private static func schedule(
-    _ cronJob: StoredObject, _ history: CronHistory, in view: ClusterView, context: PlanContext
-  ) -> Plan {
+  private static func planScheduledJob(
+    _ cronJob: StoredObject, _ history: CronJobHistory, in view: ClusterView, context: PlanContext
+  ) -> ReconcilePlan {
     guard BatchV1.CronJob(cronJob).spec.suspend != true else { return .nothing }
-    if let step = resetFutureTime(of: cronJob, now: context.now) { return Plan([step]) }
+    if let step = resetFutureScheduleTimeStep(of: cronJob, now: context.now) { return ReconcilePlan([step]) }
     do throws(CronTimetable.InvalidSchedule) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
         let message = "the schedule specifies a date that never occurs, so no Job will start"
         return .recording([.warning(cronJob, "InvalidSchedule", message)], in: view)
       }
-      return Plan(
-        start(timetable, history, in: view, context: context),
-        requeueAfter: timetable.next.map(context.wait(until:)))
+      return ReconcilePlan(
+        startJobSteps(timetable, history, in: view, context: context),
+        requeueAfter: timetable.next.map(context.cappedDelay(until:)))
     } catch {
       return .recording([.warning(cronJob, error.reason, error.message)], in: view)
     }
@@ -67,7 +67,7 @@ public struct CronJobReconciler: WorkloadController {
 
   /// Returns the step that resets the last schedule time, if a wrong clock has set it to the
   /// future.
-  private static func resetFutureTime(of cronJob: StoredObject, now: WallTime) -> Step? {
+  private static func resetFutureScheduleTimeStep(of cronJob: StoredObject, now: WallTime) -> Step? {
     var reset = BatchV1.CronJob(cronJob)
     guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
       last > now.adding(seconds: clockSkewSecondsMax)
@@ -82,8 +82,8 @@ public struct CronJobReconciler: WorkloadController {
   }
 
   /// Returns the steps that start the due Job, if the concurrency policy allows it.
-  private static func start(
-    _ timetable: CronTimetable, _ history: CronHistory, in view: ClusterView, context: PlanContext
+  private static func startJobSteps(
+    _ timetable: CronTimetable, _ history: CronJobHistory, in view: ClusterView, context: PlanContext
   ) -> [Step] {
     guard let due = timetable.due else { return [] }
     let cronJob = history.cronJob
@@ -102,14 +102,14 @@ public struct CronJobReconciler: WorkloadController {
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
       let event = PlannedEvent(regarding: cronJob, reason: "JobAlreadyActive", message: message)
-      return Plan.recording([event], in: view).steps
+      return ReconcilePlan.recording([event], in: view).steps
     case "Replace":
-      steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
+      steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.deleteStep)
       // Otherwise they would be reported as missing.
       started.status.active = []
     default: break
     }
-    let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
+    let job = makeJob(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
     let event = PlannedEvent(
       regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
     steps.append(
@@ -124,7 +124,7 @@ public struct CronJobReconciler: WorkloadController {
     return steps
   }
 
-  private static func job(
+  private static func makeJob(
     named name: String, of cronJob: StoredObject, scheduled: String
   ) -> JSONObject {
     let template = BatchV1.CronJob(cronJob).spec.jobTemplate
@@ -132,7 +132,7 @@ public struct CronJobReconciler: WorkloadController {
     job.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (name, cronJob.meta.namespace)
       ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
-      $0.annotations[CronHistory.scheduledTimeAnnotation] = scheduled
+      $0.annotations[CronJobHistory.scheduledTimeAnnotation] = scheduled
       $0.ownerReferences = cronJob.controllerReferences
     }
     job.spec = template.spec

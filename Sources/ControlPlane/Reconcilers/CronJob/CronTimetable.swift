@@ -23,31 +23,31 @@ struct CronTimetable {
 
   init(of cronJob: StoredObject, now: WallTime) throws(InvalidSchedule) {
     let spec = BatchV1.CronJob(cronJob).spec
-    schedule = try Self.schedule(of: spec)
+    schedule = try Self.parseSchedule(of: spec)
     let previous =
       BatchV1.CronJob(cronJob).status.lastScheduleTime ?? cronJob.meta.creationTime ?? now
     // Deadlines have a resolution of one second. Otherwise a deadline of 0 could never be met.
     let expired = spec.startingDeadlineSeconds?.asCount.map { now.adding(seconds: -$0 - 1) }
     let handledUntil = max(previous, expired ?? previous)
-    let latest = schedule.latest(after: previous, by: now)
+    let latest = schedule.latestStart(after: previous, by: now)
     due = latest.flatMap { $0 > handledUntil ? $0 : nil }
-    next = schedule.next(after: latest ?? previous)
+    next = schedule.nextStart(after: latest ?? previous)
     self.handledUntil = handledUntil
   }
 
   var hasMissedMany: Bool {
     guard let due else { return false }
-    let starts = sequence(first: handledUntil, next: schedule.next).dropFirst()
+    let starts = sequence(first: handledUntil, next: schedule.nextStart).dropFirst()
     return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
   }
 
-  private static func schedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule) -> CronSchedule
+  private static func parseSchedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule) -> CronSchedule
   {
     let name = spec.timeZone ?? "UTC"
-    guard let zone = ZoneRules.named(name) else {
+    guard let zone = TimeZoneRules.named(name) else {
       throw InvalidSchedule(
         reason: "UnknownTimeZone",
-        message: "invalid timeZone: \(GoText.quoted(name)): unknown time zone \(name)")
+        message: "invalid timeZone: \(GoStringFormatting.quoted(name)): unknown time zone \(name)")
     }
     let text = spec.schedule
     do {
@@ -55,7 +55,7 @@ struct CronTimetable {
     } catch {
       throw InvalidSchedule(
         reason: "UnparseableSchedule",
-        message: "unparseable schedule: \(GoText.quoted(text)) : \(error.text)")
+        message: "unparseable schedule: \(GoStringFormatting.quoted(text)) : \(error.text)")
     }
   }
 }

@@ -1,9 +1,9 @@
 import Objects
 
-extension [Collection] {
+extension [KeyCollection] {
   /// Returns the collections of these kinds. If they include CRDs, custom objects are included too.
-  static func of(_ kinds: [Kind]) -> [Collection] {
-    kinds.map(Collection.objects)
+  static func collections(_ kinds: [Kind]) -> [KeyCollection] {
+    kinds.map(KeyCollection.objects)
       + (kinds.contains(.customResourceDefinition) ? [.customObjects] : [])
   }
 }

@@ -6,12 +6,12 @@ import Schemas
 
 /// Maintains an APIService for each version that a CRD serves, like kube-apiserver's
 /// autoregistration. APIServices without its label are not modified.
-public struct CustomAPIServices: Reconciler {
+public struct CustomAPIServiceReconciler: Reconciler {
   public let name = "crd-autoregistration"
   /// No leader is needed, because each step compares the objects that it depends on.
   public let electsLeader = false
   public let fieldManager = CRDLifecycle.manager
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.apiService), .objects(.customResourceDefinition),
   ]
 
@@ -31,7 +31,7 @@ public struct CustomAPIServices: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let group = APITypes.group(ofDefinition: key.name),
       !APIServiceReconciler.objects.contains(where: { $0.key == key })
     else { return .nothing }
@@ -40,15 +40,15 @@ public struct CustomAPIServices: Reconciler {
     let serving = definitions.first { $0.served.contains { $0.kind.version == version } }
     switch (view[key], serving) {
     case (nil, let serving?):
-      let intent = Intent.create(.apiService, Self.service(version, of: group))
-      return Plan([Step([intent], guards: [.unchanged(serving.definition.object)])])
+      let intent = WriteIntent.create(.apiService, Self.makeAPIService(version, of: group))
+      return ReconcilePlan([Step([intent], guards: [.unchanged(serving.definition.object)])])
     case (let old?, nil) where old.meta.labels[APIServiceReconciler.label] == "true":
-      return old.meta.isBeingDeleted ? .nothing : Plan([Step([.delete(old, DeleteOptions())])])
+      return old.meta.isBeingDeleted ? .nothing : ReconcilePlan([Step([.delete(old, DeleteOptions())])])
     case (nil, nil), (_?, _): return .nothing
     }
   }
 
-  private static func service(_ version: String, of group: String) -> JSONObject {
+  private static func makeAPIService(_ version: String, of group: String) -> JSONObject {
     let labels = JSONObject([.init(name: APIServiceReconciler.label, value: "true")])
     let service: JSONValue = [
       "metadata": ["name": .string("\(version).\(group)"), "labels": .object(labels)],

@@ -6,12 +6,12 @@ import Schemas
 /// Establishes CustomResourceDefinitions whose names have become available, and deletes the objects
 /// of deleted ones. The logic is in `CRDLifecycle`, which API servers also run for their own
 /// writes.
-public struct DefinitionReconciler: Reconciler {
+public struct CRDReconciler: Reconciler {
   public let name = "customresourcedefinition"
   /// No leader is needed, because each step compares all the state that it relies on.
   public let electsLeader = false
   public let fieldManager = CRDLifecycle.manager
-  public let collections: [Collection] = [.objects(.customResourceDefinition), .customObjects]
+  public let collections: [KeyCollection] = [.objects(.customResourceDefinition), .customObjects]
 
   public init() {}
 
@@ -35,8 +35,8 @@ public struct DefinitionReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key else { return .nothing }
-    return CRDLifecycle.plan(key.name, in: view, at: context.now)
+    return CRDLifecycle.planDefinition(key.name, in: view, at: context.now)
   }
 }

@@ -15,7 +15,7 @@ struct DaemonBackoff {
   /// The annotations that pass the failure count to the replacement pod.
   let annotations: [String: String]
 
-  init(after pod: SetPod, now: WallTime) {
+  init(after pod: WorkloadSetPod, now: WallTime) {
     let age = pod.age(at: now)
     // A new template or a long-running pod resets the count.
     let isRepeatedFailure = pod.isUpdated && age < Self.delayMax * 2

@@ -8,19 +8,19 @@ struct DaemonPodsByNode {
   /// The nodes that have a pod or should have one, sorted by name.
   private(set) var nodes: [NodePods] = []
   /// Unbound pods whose target node does not exist. Bound ones are left to `PodGarbageCollector`.
-  let podsForMissingNodes: [(node: String, pod: SetPod)]
+  let podsForMissingNodes: [(node: String, pod: WorkloadSetPod)]
 
   struct NodePods {
     let node: StoredObject
-    let eligibility: DaemonTemplate.Eligibility
+    let eligibility: DaemonTemplate.NodeEligibility
     /// Sorted with bound pods first, then by age, oldest first.
-    let pods: [SetPod]
+    let pods: [WorkloadSetPod]
 
-    var active: [SetPod] { pods.filter(\.object.isActivePod) }
-    var lastTerminalPod: SetPod? { pods.last(where: \.isTerminal) }
+    var active: [WorkloadSetPod] { pods.filter(\.object.isActivePod) }
+    var lastTerminalPod: WorkloadSetPod? { pods.last(where: \.isTerminal) }
   }
 
-  init(_ pods: [SetPod], template: DaemonTemplate, in view: ClusterView) {
+  init(_ pods: [WorkloadSetPod], template: DaemonTemplate, in view: ClusterView) {
     // A deleted pod in a terminal phase only remains because of a finalizer, and must not block its
     // node.
     let present = pods.filter { !($0.isTerminal && $0.isTerminating) }
@@ -56,7 +56,7 @@ struct DaemonPodsByNode {
   }
 }
 
-extension SetPod {
+extension WorkloadSetPod {
   fileprivate var isBound: Bool { object.pod?.node.isEmpty == false }
   fileprivate var targetNode: String? {
     isBound ? object.pod?.node : object.pod?.requirements.pinnedNode

@@ -9,13 +9,13 @@ import ReconcilerKit
 /// outdated pods as its budget allows, counting the updates already in progress.
 struct DaemonRollout {
   var strategy: Strategy
-  private let set: SetSnapshot
+  private let set: WorkloadSetSnapshot
   private let template: DaemonTemplate
   private let podsByNode: DaemonPodsByNode
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private var random: PRNG
-  private var decision = SetDecision()
+  private var decision = WorkloadSetDecision()
 
   enum Strategy {
     case onDelete
@@ -25,24 +25,24 @@ struct DaemonRollout {
     case surge(maxSurge: Int)
 
     init(_ strategy: AppsV1.DaemonSetUpdateStrategy, nodes: Int64) {
-      func count(_ value: IntOrString?) -> Int {
-        Int(value?.scaled(of: max(1, nodes), rounding: .up) ?? 0)
+      func scaledNodeCount(_ value: IntOrString?) -> Int {
+        Int(value?.resolvedValue(of: max(1, nodes), rounding: .up) ?? 0)
       }
-      let surge = count(strategy.rollingUpdate?.maxSurge)
+      let surge = scaledNodeCount(strategy.rollingUpdate?.maxSurge)
       self =
         if strategy.type == "OnDelete" {
           .onDelete
         } else if surge > 0 {
           .surge(maxSurge: surge)
         } else {
-          .replace(maxUnavailable: max(1, count(strategy.rollingUpdate?.maxUnavailable)))
+          .replace(maxUnavailable: max(1, scaledNodeCount(strategy.rollingUpdate?.maxUnavailable)))
         }
     }
   }
 
   private typealias NodePods = DaemonPodsByNode.NodePods
 
-  init(_ set: SetSnapshot, in view: ClusterView, random: PRNG) {
+  init(_ set: WorkloadSetSnapshot, in view: ClusterView, random: PRNG) {
     self.set = set
     self.random = random
     template = DaemonTemplate(of: set.object)
@@ -51,7 +51,7 @@ struct DaemonRollout {
     strategy = Strategy(AppsV1.DaemonSet(set.object).spec.updateStrategy, nodes: podsByNode.desired)
   }
 
-  mutating func decide() -> SetDecision {
+  mutating func planPodChanges() -> WorkloadSetDecision {
     decision.status = podsByNode.status(of: set.object)
     for (node, pod) in podsByNode.podsForMissingNodes {
       delete(pod, guardedBy: [.absent(.object(ObjectKey(.node, name: node)))])
@@ -59,8 +59,8 @@ struct DaemonRollout {
     for site in podsByNode.nodes { reconcileNode(site) }
     switch strategy {
     case .onDelete: break
-    case .replace(let maxUnavailable): replace(maxUnavailable: maxUnavailable)
-    case .surge(let maxSurge): surge(maxSurge: maxSurge)
+    case .replace(let maxUnavailable): deleteOutdatedPods(maxUnavailable: maxUnavailable)
+    case .surge(let maxSurge): createSurgePods(maxSurge: maxSurge)
     }
     return decision
   }
@@ -72,7 +72,7 @@ struct DaemonRollout {
       for pod in site.pods { delete(pod, guardedBy: [.unchanged(site.node)]) }
     } else if site.eligibility == .eligible, site.pods.allSatisfy(\.isTerminal) {
       for pod in site.pods.dropLast() { deleteTerminalPod(pod, on: site) }
-      create(on: site)
+      createPod(on: site)
     } else {
       for pod in site.pods where pod.isTerminal && !awaitsReplacement(pod, on: site) {
         deleteTerminalPod(pod, on: site)
@@ -83,16 +83,16 @@ struct DaemonRollout {
 
   /// Whether a failed surge pod must be retained, because it holds the failure count for the next
   /// attempt.
-  private func awaitsReplacement(_ pod: SetPod, on site: NodePods) -> Bool {
+  private func awaitsReplacement(_ pod: WorkloadSetPod, on site: NodePods) -> Bool {
     guard case .surge = strategy, site.eligibility == .eligible, pod.isUpdated else { return false }
     return pod.object === site.lastTerminalPod?.object && !site.active.contains(where: \.isUpdated)
   }
 
   /// Deletes all but one pod. During a surge, a ready old pod also remains until the new one is
   /// available.
-  private mutating func deleteExcessPods(_ pods: [SetPod]) {
+  private mutating func deleteExcessPods(_ pods: [WorkloadSetPod]) {
     guard var retained = pods.first(where: \.isReady) ?? pods.first else { return }
-    var readyOldPod: SetPod?
+    var readyOldPod: WorkloadSetPod?
     if case .surge = strategy, let new = pods.first(where: \.isUpdated) {
       retained = new
       if !new.isAvailable { readyOldPod = pods.first { !$0.isUpdated && $0.isReady } }
@@ -105,7 +105,7 @@ struct DaemonRollout {
   // MARK: - Rolling update
 
   /// The nodes whose only active pod has an outdated template.
-  private var outdated: [(site: NodePods, pod: SetPod)] {
+  private var outdated: [(site: NodePods, pod: WorkloadSetPod)] {
     podsByNode.nodes.compactMap { site in
       guard site.eligibility != .ineligible, site.pods.contains(where: { !$0.isUpdated }) else {
         return nil
@@ -116,7 +116,7 @@ struct DaemonRollout {
   }
 
   /// Deletes outdated pods. Unavailable ones are deleted regardless of the budget.
-  private mutating func replace(maxUnavailable: Int) {
+  private mutating func deleteOutdatedPods(maxUnavailable: Int) {
     let unavailable = podsByNode.nodes.count {
       $0.eligibility != .ineligible && !$0.pods.contains(where: \.isHealthy)
     }
@@ -128,14 +128,14 @@ struct DaemonRollout {
   }
 
   /// Creates surge pods. Unavailable pods get a replacement regardless of the budget.
-  private mutating func surge(maxSurge: Int) {
+  private mutating func createSurgePods(maxSurge: Int) {
     let outdated = outdated.filter { $0.site.eligibility == .eligible }
     let urgent = outdated.filter { !$0.pod.isAvailable }
     let surging = urgent.count + podsByNode.nodes.count { $0.pods.count > 1 && $0.active.count > 1 }
     for (site, _) in urgent
       + outdated.filter(\.pod.isAvailable).prefix(max(0, maxSurge - surging))
     {
-      create(on: site)
+      createPod(on: site)
     }
   }
 
@@ -143,29 +143,29 @@ struct DaemonRollout {
 
   /// The node's last terminal pod remains until the new pod exists, because the backoff is read
   /// from it.
-  private mutating func create(on site: NodePods) {
+  private mutating func createPod(on site: NodePods) {
     let backoff = site.lastTerminalPod.map { DaemonBackoff(after: $0, now: set.now) }
     if let wait = backoff?.wait, wait > .zero { return decision.requeueDelays.append(wait) }
     guard decision.steps.count < creationsMax else { return }
-    let pod = template.pod(
-      named: ObjectNames.generated("\(set.object.meta.name)-", &random), on: site.node.meta.name,
+    let pod = template.makePod(
+      named: ObjectNames.generateName("\(set.object.meta.name)-", &random), on: site.node.meta.name,
       revision: set.updateRevision, annotations: backoff?.annotations ?? [:])
-    var step = control.create(pod)
+    var step = control.createStep(pod)
     step.guards += ([site.node] + site.active.map(\.object)).map(Guard.unchanged)
     decision.steps.append(step)
   }
 
-  private mutating func delete(_ pod: SetPod, guardedBy guards: [Guard] = []) {
+  private mutating func delete(_ pod: WorkloadSetPod, guardedBy guards: [Guard] = []) {
     guard !pod.isTerminating else { return }
-    var step = control.delete(pod.object)
+    var step = control.deleteStep(pod.object)
     step.guards += guards
     decision.steps.append(step)
   }
 
-  private mutating func deleteTerminalPod(_ pod: SetPod, on site: NodePods) {
+  private mutating func deleteTerminalPod(_ pod: WorkloadSetPod, on site: NodePods) {
     let meta = pod.object.meta
     let description = "daemon pod \(meta.namespace)/\(meta.name) on node \(site.node.meta.name)"
-    var step = control.delete(pod.object)
+    var step = control.deleteStep(pod.object)
     step.event =
       pod.object.pod?.phase == .failed
       ? PlannedEvent(

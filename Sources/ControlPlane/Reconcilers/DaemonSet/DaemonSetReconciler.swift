@@ -6,7 +6,7 @@ import ReconcilerKit
 ///
 /// Each pod is pinned to its node by affinity and bound by the scheduler. A pod that does not fit
 /// stays pending and reports why, like any other.
-struct DaemonSetReconciler: SetController {
+struct DaemonSetReconciler: RevisionedSetController {
   let name = "daemonset"
   let kind = Kind.daemonSet
   let watches: [Kind] = [.event, .node]
@@ -28,17 +28,17 @@ struct DaemonSetReconciler: SetController {
 
   func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool { true }
 
-  func decide(
-    for set: SetSnapshot, in view: ClusterView, context: inout PlanContext
-  ) -> SetDecision {
+  func planPodChanges(
+    for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext
+  ) -> WorkloadSetDecision {
     var rollout = DaemonRollout(set, in: view, random: context.random.fork())
     if context.plantedBug.is(.daemonsReplacedAtOnce) {
       rollout.strategy = .replace(maxUnavailable: .max)
     }
-    return rollout.decide()
+    return rollout.planPodChanges()
   }
 
-  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
-    PodControl(of: set).failure(rejection)
+  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
+    PodControl(of: set).rejectionEvent(rejection)
   }
 }

@@ -10,7 +10,7 @@ struct DaemonTemplate {
   private let onlyNode: String
 
   /// Whether a node should run a daemon pod.
-  enum Eligibility {
+  enum NodeEligibility {
     case eligible
     /// A `NoSchedule` taint prevents new pods, but an existing pod may stay.
     case existingPodsOnly
@@ -47,18 +47,18 @@ struct DaemonTemplate {
     spec.tolerations = tolerations
   }
 
-  func eligibility(of node: StoredObject) -> Eligibility {
+  func eligibility(of node: StoredObject) -> NodeEligibility {
     guard let state = NodeState(node), onlyNode.isEmpty || onlyNode == state.name else {
       return .ineligible
     }
-    if StaticFilters.failure(of: requirements, by: state) == nil { return .eligible }
-    let evicting = requirements.firstUntolerated(state.info.taints) { $0 == .noExecute }
+    if StaticFilters.firstFailure(of: requirements, by: state) == nil { return .eligible }
+    let evicting = requirements.firstUntoleratedTaint(state.info.taints) { $0 == .noExecute }
     return evicting == nil && requirements.selects(node.meta) ? .existingPodsOnly : .ineligible
   }
 
   /// Returns the pod for a node. A match on the node's name replaces the required node affinity,
   /// which the node is known to meet.
-  func pod(
+  func makePod(
     named name: String, on node: String, revision: ControllerRevision, annotations: [String: String]
   ) -> CoreV1.Pod {
     var labels = [ControllerRevision.podLabel: revision.label]
@@ -68,7 +68,7 @@ struct DaemonTemplate {
       ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [node])
     }
     let term = CoreV1.NodeSelectorTerm { $0.matchFields = [field] }
-    var pod = template.pod(named: name, of: set, labels: labels, annotations: annotations)
+    var pod = template.makePod(named: name, of: set, labels: labels, annotations: annotations)
     var affinity = pod.spec.affinity ?? .empty
     var nodeAffinity = affinity.nodeAffinity ?? .empty
     nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution = CoreV1.NodeSelector {

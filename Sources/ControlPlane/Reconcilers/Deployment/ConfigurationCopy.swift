@@ -6,7 +6,7 @@ import ReconcilerKit
 /// An immutable copy of a ConfigMap or Secret, which a Deployment owns and its pods read.
 struct ConfigurationCopy {
   let object: StoredObject
-  let source: ConfigurationPins.Source
+  let source: ConfigurationPins.SourceReference
   /// Incremented with each change of the source. The copy with the highest version is the source as
   /// last seen. It is stored on the copy because a rollback would lose it on the Deployment.
   let version: Int64
@@ -15,9 +15,9 @@ struct ConfigurationCopy {
   static let versionAnnotation = "keelson.dev/copy-version"
 
   /// Returns a Deployment's copies, sorted by version.
-  static func all(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
+  static func ownedCopies(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
     let copies = ConfigurationPins.kinds.flatMap { kind in
-      ControllerRefManager.controlled(kind, by: deployment, in: view).compactMap {
+      ControllerRefManager.controlledObjects(kind, by: deployment, in: view).compactMap {
         object -> Self? in
         let annotations = object.meta.annotations
         guard !object.meta.isBeingDeleted, let name = annotations[sourceAnnotation],
@@ -29,20 +29,20 @@ struct ConfigurationCopy {
     return copies.sorted { $0.version < $1.version }
   }
 
-  static func isCopy(_ object: StoredObject, of source: ConfigurationPins.Source) -> Bool {
+  static func isCopy(_ object: StoredObject, of source: ConfigurationPins.SourceReference) -> Bool {
     !object.meta.isBeingDeleted && object.meta.annotations[sourceAnnotation] == source.name
   }
 
   var name: String { object.meta.name }
 
-  func hasData(of original: StoredObject) -> Bool {
+  func hasSameData(of original: StoredObject) -> Bool {
     let (copy, original) = (CoreV1.ConfigMap(object), CoreV1.ConfigMap(original))
     return copy.data == original.data && copy.binaryData == original.binaryData
   }
 
   /// Returns a new copy. It has neither the labels nor the type of the original, so that tools that
   /// select by them, such as `kubectl apply --prune`, ignore it.
-  static func json(
+  static func makeCopyJSON(
     of original: StoredObject, named name: String, version: Int64, owner: OwnerReference
   ) -> JSONObject {
     // A Secret has the same fields.

@@ -10,10 +10,10 @@ import Objects
 /// restored by a rollback, while the fields of the user's manifest stay as applied. Only the pods
 /// refer to the copies.
 struct ConfigurationPins: Equatable {
-  var copies: [Source: String] = [:]
+  var copies: [SourceReference: String] = [:]
 
   /// A ConfigMap or Secret in the template's namespace.
-  struct Source: Hashable, CustomStringConvertible {
+  struct SourceReference: Hashable, CustomStringConvertible {
     let kind: Kind
     let name: String
 
@@ -49,17 +49,17 @@ struct ConfigurationPins: Equatable {
       guard parts.count == 3, let kind = Self.kinds.first(where: { $0.name == parts[0] }) else {
         continue
       }
-      copies[Source(kind: kind, name: parts[1])] = parts[2]
+      copies[SourceReference(kind: kind, name: parts[1])] = parts[2]
     }
   }
 
   /// Returns the distinct sources that a template can pin.
-  static func sources(of template: CoreV1.PodTemplateSpec) -> [Source] {
-    var sources: [Source] = []
-    var seen: Set<Source> = []
-    _ = renaming(template) { source in
+  static func pinnableSources(of template: CoreV1.PodTemplateSpec) -> [SourceReference] {
+    var sources: [SourceReference] = []
+    var seen: Set<SourceReference> = []
+    _ = renamingSources(template) { source in
       let isName = !source.name.isEmpty && !source.name.contains(where: "/=,".contains)
-      if isName, source.name != PodSources.rootCertificates, seen.insert(source).inserted {
+      if isName, source.name != PodConfigSources.rootCertificates, seen.insert(source).inserted {
         sources.append(source)
       }
       return nil
@@ -68,9 +68,9 @@ struct ConfigurationPins: Equatable {
   }
 
   /// Returns the template with each source replaced by its pinned copy.
-  static func resolved(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
+  static func substitutingPinnedCopies(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
     let copies = ConfigurationPins(of: template).copies
-    return copies.isEmpty ? template : renaming(template) { copies[$0] }
+    return copies.isEmpty ? template : renamingSources(template) { copies[$0] }
   }
 
   /// Stores these pins in a template, replacing any existing ones.
@@ -79,11 +79,11 @@ struct ConfigurationPins: Equatable {
     template.metadata.annotations[Self.annotation] = text.isEmpty ? nil : text
   }
 
-  private static func renaming(_ template: CoreV1.PodTemplateSpec, by name: (Source) -> String?)
+  private static func renamingSources(_ template: CoreV1.PodTemplateSpec, by name: (SourceReference) -> String?)
     -> CoreV1.PodTemplateSpec
   {
     let spec = referenceFields.reduce(template.spec.value) { spec, field in
-      replacing(field.path[...], in: spec) { name(Source(kind: field.kind, name: $0)) }
+      replacingStrings(field.path[...], in: spec) { name(SourceReference(kind: field.kind, name: $0)) }
     }
     var renamed = template
     renamed.spec = CoreV1.PodSpec(value: spec)
@@ -91,15 +91,15 @@ struct ConfigurationPins: Equatable {
   }
 
   /// Replaces the strings at a path. Each element of a list along the path is visited.
-  private static func replacing(
+  private static func replacingStrings(
     _ path: ArraySlice<String>, in value: JSONValue, by text: (String) -> String?
   ) -> JSONValue {
     guard let field = path.first else {
       return value.string.flatMap(text).map(JSONValue.string) ?? value
     }
-    if let list = value.array { return .array(list.map { replacing(path, in: $0, by: text) }) }
+    if let list = value.array { return .array(list.map { replacingStrings(path, in: $0, by: text) }) }
     guard var object = value.object, let member = object[field] else { return value }
-    object[field] = replacing(path.dropFirst(), in: member, by: text)
+    object[field] = replacingStrings(path.dropFirst(), in: member, by: text)
     return .object(object)
   }
 }

@@ -29,13 +29,13 @@ public struct DeploymentReconciler: WorkloadController {
   ) -> [StoredObject] {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     if key.kind == .pod { return owners(ofPod: old, new, in: view) }
-    if key == Rollout.replicaOverrideSwitch {
+    if key == DeploymentRollout.replicaOverrideSwitch {
       return view.objects(.deployment).filter { RolloutOptions(of: $0).usesReplicaOverride }
     }
     let watching = view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
     let readers = watching.filter { deployment in
       RolloutOptions(of: deployment).rollsOnChange
-        && ConfigurationPins.sources(of: AppsV1.Deployment(deployment).spec.template)
+        && ConfigurationPins.pinnableSources(of: AppsV1.Deployment(deployment).spec.template)
           .contains(.init(kind: key.kind, name: key.name))
     }
     return readers
@@ -72,48 +72,48 @@ public struct DeploymentReconciler: WorkloadController {
 
   public func plan(
     for deployment: StoredObject, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
-    func rollout(_ sets: [StoredObject]) -> Rollout {
-      Rollout(deployment, objectKey, spec, sets: sets, in: view, now: context.now)
+    func makeRollout(_ sets: [StoredObject]) -> DeploymentRollout {
+      DeploymentRollout(deployment, objectKey, spec, sets: sets, in: view, now: context.now)
     }
     if deployment.meta.isBeingDeleted {
-      let owned = ControllerRefManager.controlled(.replicaSet, by: deployment, in: view)
-      return Plan([rollout(owned).statusUpdate(.counts).step].compactMap { $0 })
+      let owned = ControllerRefManager.controlledObjects(.replicaSet, by: deployment, in: view)
+      return ReconcilePlan([makeRollout(owned).statusUpdate(.counts).step].compactMap { $0 })
     }
     let claimed = ControllerRefManager(
       .replicaSet, by: deployment, matching: spec.selector, in: view)
-    if !claimed.steps.isEmpty { return Plan(claimed.steps) }
-    let current = rollout(claimed.owned)
-    return Self.planRolloutOptions(current, &context.random) ?? Self.plan(current)
+    if !claimed.steps.isEmpty { return ReconcilePlan(claimed.steps) }
+    let current = makeRollout(claimed.owned)
+    return Self.planRolloutOptions(current, &context.random) ?? Self.planRollout(current)
   }
 
   /// Reports a rejected ReplicaSet or configuration copy in the Progressing condition.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
       let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
-    let owned = ControllerRefManager.controlled(.replicaSet, by: deployment, in: view)
-    let rollout = Rollout(
+    let owned = ControllerRefManager.controlledObjects(.replicaSet, by: deployment, in: view)
+    let rollout = DeploymentRollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
       // The rollout must wait for its copy, but scaling can proceed.
-      let steps = rollout.isScalingEvent ? rollout.scale() : []
-      return Self.finish(
+      let steps = rollout.isScalingEvent ? rollout.scalingSteps() : []
+      return Self.planWithStatusUpdate(
         rollout, steps, .counts, condition: rollout.copyFailureCondition(rejection))
     }
     guard rollout.newSetIndex == nil, case .forbidden(.replicaSet, let name, _) = rejection,
-      let condition = rollout.createFailureCondition(of: name, rejection)
+      let condition = rollout.creationFailureCondition(of: name, rejection)
     else { return .nothing }
-    return Plan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+    return ReconcilePlan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
   }
 
   /// Plans the writes for the rollout options. They may change the template, so they precede the
   /// creation of its ReplicaSet.
-  private static func planRolloutOptions(_ rollout: Rollout, _ random: inout PRNG) -> Plan? {
+  private static func planRolloutOptions(_ rollout: DeploymentRollout, _ random: inout PRNG) -> ReconcilePlan? {
     // A source that was written just before the Deployment belongs to the same revision.
     let written = rollout.deployment.modRevision
     if rollout.spec.options.rollsOnChange, !rollout.isObserved,
@@ -123,68 +123,68 @@ public struct DeploymentReconciler: WorkloadController {
     }
     let step =
       rollout.adoptCopyStep() ?? rollout.fallbackAnnotationStep() ?? rollout.revertStep()
-      ?? rollout.configurationStep(&random)
-    return step.map { Plan([$0]) }
+      ?? rollout.nextConfigurationStep(&random)
+    return step.map { ReconcilePlan([$0]) }
   }
 
-  private static func plan(_ rollout: Rollout) -> Plan {
+  private static func planRollout(_ rollout: DeploymentRollout) -> ReconcilePlan {
     if let set = rollout.newSet, !set.isBeingDeleted,
       let step = rollout.syncNewSetStep(of: set) ?? rollout.syncRevisionStep(set)
     {
-      return Plan([step])
+      return ReconcilePlan([step])
     }
     if rollout.usesReplicaOverride {
       let lacksSet = rollout.newSetIndex == nil && !rollout.spec.isPaused
       return lacksSet
-        ? create(rollout) : finish(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
+        ? planReplicaSetCreation(rollout) : planWithStatusUpdate(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
     }
     if let condition = rollout.pauseCondition {
-      return Plan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+      return ReconcilePlan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
     }
     if rollout.spec.isPaused {
-      return finish(rollout, rollout.scale() + rollout.cleanupSteps(), .counts)
+      return planWithStatusUpdate(rollout, rollout.scalingSteps() + rollout.cleanupSteps(), .counts)
     }
     // Recreate cannot scale several sets in proportion, so it removes the old ones first.
     if rollout.isScalingEvent, rollout.spec.isRolling || rollout.sets.count(where: \.isActive) <= 1
     {
-      return finish(rollout, rollout.scale(), .counts)
+      return planWithStatusUpdate(rollout, rollout.scalingSteps(), .counts)
     }
     var steps = rollout.spec.isRolling ? rollout.rollingUpdateSteps() : rollout.recreateSteps()
     let mayCreate = rollout.spec.isRolling || steps.isEmpty && !rollout.oldPodsRemain
-    if rollout.newSetIndex == nil && mayCreate { return create(rollout) }
+    if rollout.newSetIndex == nil && mayCreate { return planReplicaSetCreation(rollout) }
     if rollout.isComplete { steps += rollout.cleanupSteps() }
-    return finish(rollout, steps, .rollout, condition: rollout.foundReplicaSetCondition)
+    return planWithStatusUpdate(rollout, steps, .rollout, condition: rollout.foundReplicaSetCondition)
   }
 
-  private static func create(_ rollout: Rollout) -> Plan {
+  private static func planReplicaSetCreation(_ rollout: DeploymentRollout) -> ReconcilePlan {
     let collisions = rollout.status.collisionCount?.asCount ?? 0
-    switch rollout.planCreation(collisions: collisions) {
+    switch rollout.planReplicaSetCreation(collisions: collisions) {
     case .create(let step, let key):
       // The controller that overrides replicas relies on the revision of a Deployment whose status
       // is up to date.
-      if rollout.usesReplicaOverride { return Plan([step]) }
+      if rollout.usesReplicaOverride { return ReconcilePlan([step]) }
       let report = rollout.statusUpdate(
         .rollout, condition: rollout.createdReplicaSetCondition(key), revision: rollout.nextRevision
       )
-      return rollout.plan([step], report)
+      return rollout.makePlan([step], report)
     case .collision:
       let report = rollout.statusUpdate(.rollout, collisions: collisions + 1)
-      return Plan([report.step].compactMap { $0 })
+      return ReconcilePlan([report.step].compactMap { $0 })
     }
   }
 
   /// The status update is last, because the earlier steps require the Deployment to be unchanged.
-  private static func finish(
-    _ rollout: Rollout, _ steps: [Step], _ scope: Rollout.StatusScope,
+  private static func planWithStatusUpdate(
+    _ rollout: DeploymentRollout, _ steps: [Step], _ scope: DeploymentRollout.StatusScope,
     condition: Condition? = nil
-  ) -> Plan {
-    rollout.plan(steps, rollout.statusUpdate(scope, condition: condition))
+  ) -> ReconcilePlan {
+    rollout.makePlan(steps, rollout.statusUpdate(scope, condition: condition))
   }
 }
 
-extension Rollout {
-  fileprivate func plan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?)) -> Plan {
-    var plan = Plan(steps + [report.step].compactMap { $0 }, requeueAfter: report.lookAgain)
+extension DeploymentRollout {
+  fileprivate func makePlan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?)) -> ReconcilePlan {
+    var plan = ReconcilePlan(steps + [report.step].compactMap { $0 }, requeueAfter: report.lookAgain)
     plan.awaitedRevision = awaitedRevision
     return plan
   }

@@ -37,7 +37,7 @@ struct DeploymentSpec {
     let rolling = spec.strategy.rollingUpdate
     (maxSurge, maxUnavailable) =
       isRolling
-      ? Self.resolveFenceposts(
+      ? Self.resolveSurgeAndUnavailable(
         surge: rolling?.maxSurge, unavailable: rolling?.maxUnavailable, of: replicas)
       : (0, 0)
   }
@@ -54,18 +54,18 @@ struct DeploymentSpec {
 
   /// Rounds the surge up and the unavailable count down. If both are 0, one pod may be unavailable,
   /// so that the rollout can progress (deploymentutil.ResolveFenceposts).
-  private static func resolveFenceposts(
+  private static func resolveSurgeAndUnavailable(
     surge: IntOrString?, unavailable: IntOrString?, of replicas: Int64
   ) -> (surge: Int64, unavailable: Int64) {
     let quarter = IntOrString.string("25%")
-    func resolved(_ value: IntOrString?, _ rounding: IntOrString.Rounding) -> Int64 {
+    func scaledReplicaCount(_ value: IntOrString?, _ rounding: IntOrString.Rounding) -> Int64 {
       let scaled =
-        (value ?? quarter).scaled(of: replicas, rounding: rounding)
-        ?? quarter.scaled(of: replicas, rounding: rounding) ?? 0
+        (value ?? quarter).resolvedValue(of: replicas, rounding: rounding)
+        ?? quarter.resolvedValue(of: replicas, rounding: rounding) ?? 0
       return max(0, min(scaled, Int64(Int32.max)))
     }
-    let surge = resolved(surge, .up)
-    var unavailable = resolved(unavailable, .down)
+    let surge = scaledReplicaCount(surge, .up)
+    var unavailable = scaledReplicaCount(unavailable, .down)
     if surge == 0 && unavailable == 0 { unavailable = 1 }
     return (surge, min(unavailable, replicas))
   }

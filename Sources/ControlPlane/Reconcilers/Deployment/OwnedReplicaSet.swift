@@ -36,7 +36,7 @@ struct OwnedReplicaSet {
     replicas = set.spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, set.spec.minReadySeconds)
     status = Status(set.status)
-    revision = Self.number(object.meta.annotations[DeploymentAnnotation.revision]) ?? 0
+    revision = Self.parseNonNegativeInt(object.meta.annotations[DeploymentAnnotation.revision]) ?? 0
   }
 
   var name: String { key.name }
@@ -56,10 +56,10 @@ struct OwnedReplicaSet {
   var isObserved: Bool { status.observedGeneration >= object.meta.generation }
 
   private func intAnnotation(_ name: String) -> Int64? {
-    Self.number(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
+    Self.parseNonNegativeInt(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
   }
 
-  static func number(_ text: String?) -> Int64? {
+  static func parseNonNegativeInt(_ text: String?) -> Int64? {
     guard let text, let number = Int64(text), number >= 0 else { return nil }
     return number
   }
@@ -89,7 +89,7 @@ enum DeploymentAnnotation {
   /// The Deployment annotations that are not copied to its ReplicaSets.
   static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChange.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,
+    RestartOnChangeReconciler.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

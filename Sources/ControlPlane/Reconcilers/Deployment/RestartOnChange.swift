@@ -10,10 +10,10 @@ import Registry
 ///
 /// The digests of the sources are recorded in an annotation on the Deployment. When one changes,
 /// the annotation is also written to the pod template, which triggers a rollout.
-public struct RestartOnChange: Reconciler {
+public struct RestartOnChangeReconciler: Reconciler {
   public let name = "restart-on-change"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.configMap), .objects(.deployment), .objects(.secret),
   ]
 
@@ -26,26 +26,26 @@ public struct RestartOnChange: Reconciler {
     -> [WorkKey]
   {
     guard let new, let key = new.objectKey else { return [] }
-    if key.kind == .deployment { return Self.sources(of: new).isEmpty ? [] : [.object(key)] }
+    if key.kind == .deployment { return Self.watchedSourceKeys(of: new).isEmpty ? [] : [.object(key)] }
     return view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
-      .filter { Self.sources(of: $0).contains(key) }.map { .key($0.key) }
+      .filter { Self.watchedSourceKeys(of: $0).contains(key) }.map { .key($0.key) }
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let storeKey) = key, let deployment = view[storeKey] else { return .nothing }
     let before = deployment.meta.annotations[Self.digestsAnnotation] ?? ""
     let recorded = Dictionary(
       before.split(byte: ",").map { (String($0.prefix { $0 != "=" }), String($0)) }
     ) { first, _ in first }
     var changed: [String] = []
-    let digests = Self.sources(of: deployment).map { source in
+    let digests = Self.watchedSourceKeys(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"
       let old = recorded[name]
       // A deleted source causes no restart, because the new pods might fail to start.
       guard let object = view[source] else { return old ?? "\(name)=none" }
-      let new = "\(name)=\(Self.digest(of: object))"
+      let new = "\(name)=\(Self.saltedDigest(of: object))"
       if old != nil, old != new { changed.append(name) }
       return new
     }.joined(separator: ",")
@@ -55,28 +55,28 @@ public struct RestartOnChange: Reconciler {
 
     var updated = AppsV1.Deployment(deployment)
     updated.metadata.annotations[Self.digestsAnnotation] = digests
-    if changed.isEmpty { return Plan([Step([.update(from: deployment, to: updated.json)])]) }
+    if changed.isEmpty { return ReconcilePlan([Step([.update(from: deployment, to: updated.json)])]) }
     updated.spec.template.metadata.annotations[Self.digestsAnnotation] = digests
     let event = PlannedEvent(
       regarding: deployment, reason: "SourceChanged",
       message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
-    return Plan([Step([.update(from: deployment, to: updated.json)], event: event)])
+    return ReconcilePlan([Step([.update(from: deployment, to: updated.json)], event: event)])
   }
 
   /// Returns the watched sources. Empty unless restarts are enabled and rollout-on-change is not.
-  private static func sources(of deployment: StoredObject) -> [ObjectKey] {
+  private static func watchedSourceKeys(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
     guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
       !RolloutOptions(of: deployment).rollsOnChange
     else { return [] }
-    return PodSources.keys(of: AppsV1.Deployment(deployment).spec.template.spec, in: meta.namespace)
+    return PodConfigSources.environmentSourceKeys(of: AppsV1.Deployment(deployment).spec.template.spec, in: meta.namespace)
   }
 
   /// The digest is salted with the uid, so that readers of the Deployment cannot brute-force a
   /// Secret.
-  private static func digest(of source: StoredObject) -> String {
+  private static func saltedDigest(of source: StoredObject) -> String {
     let salt = JSONValue.string(source.meta.uid)
-    return TemplateHash.text(
+    return TemplateHash.hashString(
       of: [salt, CoreV1.ConfigMap(source).data.value.sorted, salt], collisions: 0)
   }
 }

@@ -1,23 +1,23 @@
 import Objects
 
 /// Tries new configuration on one pod before the others get it.
-extension Rollout {
+extension DeploymentRollout {
   /// Pauses a rollout until one pod of the newest set has been ready for long enough.
-  struct Canary {
+  struct CanaryState {
     /// The remaining time, or nil while no pod is ready.
     let remaining: Duration?
   }
 
   /// The canary that the rollout waits for, or nil if it may proceed. Derived from the pods, not
   /// stored.
-  var canary: Canary? {
+  var canary: CanaryState? {
     guard spec.options.rollsOnChange, spec.isRolling, spec.replicas > 0, introducesNewConfiguration
     else { return nil }
     // A healthy canary must pass before the progress deadline.
     let seconds = min(spec.options.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
-    let pods = newSet.map { ControllerRefManager.controlled(.pod, by: $0.object, in: view) } ?? []
+    let pods = newSet.map { ControllerRefManager.controlledObjects(.pod, by: $0.object, in: view) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)
-    return counts.available > 0 ? nil : Canary(remaining: counts.nextAvailable)
+    return counts.available > 0 ? nil : CanaryState(remaining: counts.nextAvailable)
   }
 
   /// Whether the rollout introduces the latest copy of a source. A rollback pins an older copy, so

@@ -9,11 +9,11 @@ import ReconcilerKit
 ///
 /// A pin is updated only when its source changes, not whenever the two differ, so that a rollback
 /// to older pins is not undone.
-extension Rollout {
-  private typealias Source = ConfigurationPins.Source
+extension DeploymentRollout {
+  private typealias Source = ConfigurationPins.SourceReference
 
   private var sources: [Source] {
-    spec.options.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
+    spec.options.rollsOnChange ? ConfigurationPins.pinnableSources(of: spec.template) : []
   }
 
   /// Pins each source to the copy of its latest data.
@@ -31,7 +31,7 @@ extension Rollout {
         guard let copy = view[ObjectKey(source.kind, namespace: key.namespace, name: name)],
           copy.meta.controller == nil, ConfigurationCopy.isCopy(copy, of: source)
         else { continue }
-        let owned = copy.json.adding(owner: .controller(deployment, key))
+        let owned = copy.json.addingReference(owner: .controller(deployment, key))
         return Step([.update(from: copy, to: owned)], guards: [.unchanged(deployment)])
       }
     }
@@ -39,7 +39,7 @@ extension Rollout {
   }
 
   /// Returns whether a template pins a deleted copy, so that its pods could not start.
-  func hasMissingCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
+  func pinsDeletedCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
     ConfigurationPins(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
   }
 
@@ -48,7 +48,7 @@ extension Rollout {
   }
 
   /// Returns the next write for copies and pins, or nil once the template can be rolled out.
-  func configurationStep(_ random: inout PRNG) -> Step? {
+  func nextConfigurationStep(_ random: inout PRNG) -> Step? {
     // Unused copies are deleted first, because a quota may not allow another copy.
     if let copy = unusedCopy {
       return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
@@ -56,7 +56,7 @@ extension Rollout {
     for source in sources {
       if let step = sourceChangeStep(of: source, &random) { return step }
     }
-    return repinStep()
+    return repairPinsStep()
   }
 
   /// Returns the step that copies a changed source. If a source is deleted, pods keep using its
@@ -64,20 +64,20 @@ extension Rollout {
   private func sourceChangeStep(of source: Source, _ random: inout PRNG) -> Step? {
     let own = copies.filter { $0.source == source }
     guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
-      own.last?.hasData(of: original) != true
+      own.last?.hasSameData(of: original) != true
     else { return nil }
     let version = (own.last?.version ?? 0) + 1
     let name: String
-    let intent: Intent
+    let intent: WriteIntent
     // If the data matches an earlier copy, that copy and its ReplicaSet are reused.
-    if let existing = own.first(where: { $0.hasData(of: original) }) {
+    if let existing = own.first(where: { $0.hasSameData(of: original) }) {
       var copy = AnyKind.Object(existing.object)
       copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
       (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
       // A name derived from the data would let readers of the Deployment brute-force a Secret.
-      name = ObjectNames.generated(source.name + "-", &random)
-      let json = ConfigurationCopy.json(
+      name = ObjectNames.generateName(source.name + "-", &random)
+      let json = ConfigurationCopy.makeCopyJSON(
         of: original, named: name, version: version, owner: .controller(deployment, key))
       intent = .create(source.kind, json)
     }
@@ -93,7 +93,7 @@ extension Rollout {
 
   /// Removes the pins of unused sources, and replaces those whose copy is missing. A source that
   /// has never existed is pinned to itself, so that a rollback can return to that state.
-  private func repinStep() -> Step? {
+  private func repairPinsStep() -> Step? {
     let (current, latest) = (ConfigurationPins(of: spec.template), latestPins)
     var pins = ConfigurationPins()
     var event: PlannedEvent?
@@ -113,7 +113,7 @@ extension Rollout {
     return pins == current ? nil : Step([updateIntent(pins)], event: event)
   }
 
-  private func updateIntent(_ pins: ConfigurationPins) -> Intent {
+  private func updateIntent(_ pins: ConfigurationPins) -> WriteIntent {
     var updated = AppsV1.Deployment(deployment)
     pins.write(into: &updated.spec.template)
     return .update(from: deployment, to: updated.json)

@@ -4,21 +4,21 @@ import Objects
 import ReconcilerKit
 
 /// Creates and updates the ReplicaSet for the Deployment's current template.
-extension Rollout {
-  enum Creation {
+extension DeploymentRollout {
+  enum ReplicaSetCreation {
     case create(Step, ObjectKey)
     /// Another object has the name. Incrementing `status.collisionCount` produces a new name.
     case collision
   }
 
-  func planCreation(collisions: Int64) -> Creation {
-    let hash = TemplateHash.text(of: spec.template.value, collisions: collisions)
+  func planReplicaSetCreation(collisions: Int64) -> ReplicaSetCreation {
+    let hash = TemplateHash.hashString(of: spec.template.value, collisions: collisions)
     // A name has 253 characters at most (RFC 1123 subdomain).
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
     guard view[setKey] == nil else { return .collision }
     // If the available capacity is unknown, the set starts empty and is scaled up later.
-    let replicas = usesReplicaOverride ? 0 : min(newSetReplicasMax, capacity(for: nil) ?? 0)
+    let replicas = usesReplicaOverride ? 0 : min(newSetReplicasMax, maxAllowedReplicas(for: nil) ?? 0)
     var event: PlannedEvent?
     if replicas > 0 {
       event = PlannedEvent(
@@ -26,12 +26,12 @@ extension Rollout {
         message: "Scaled up replica set \(setKey.name) from 0 to \(replicas)")
     }
     let step = Step(
-      [.create(.replicaSet, replicaSet(setKey, hash: hash, replicas: replicas))],
+      [.create(.replicaSet, makeReplicaSet(setKey, hash: hash, replicas: replicas))],
       guards: [.unchanged(deployment)], event: event)
     return .create(step, setKey)
   }
 
-  private func replicaSet(_ setKey: ObjectKey, hash: String, replicas: Int64) -> JSONObject {
+  private func makeReplicaSet(_ setKey: ObjectKey, hash: String, replicas: Int64) -> JSONObject {
     var template = spec.template
     template.metadata.labels[TemplateHash.label] = hash
     var selector = spec.rawSelector
@@ -68,7 +68,7 @@ extension Rollout {
     if set.revision < nextRevision {
       changes.append((DeploymentAnnotation.revision, String(nextRevision)))
       if let old = before[DeploymentAnnotation.revision] {
-        changes.append((DeploymentAnnotation.revisionHistory, history(before, adding: old)))
+        changes.append((DeploymentAnnotation.revisionHistory, revisionHistoryText(before, adding: old)))
       }
     }
     guard !changes.isEmpty || set.minReadySeconds != spec.minReadySeconds else { return nil }
@@ -79,7 +79,7 @@ extension Rollout {
   }
 
   /// The earlier revisions of a ReplicaSet, limited to the last 2,000 bytes.
-  private func history(_ annotations: [String: String], adding revision: String) -> String {
+  private func revisionHistoryText(_ annotations: [String: String], adding revision: String) -> String {
     var revisions = (annotations[DeploymentAnnotation.revisionHistory] ?? "").split(byte: ",")[...]
     revisions.append(revision[...])
     var length = revisions.reduce(-1) { $0 + $1.utf8.count + 1 }

@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 
 /// Lets another controller decide the sizes of the sets; see `ReplicaOverride`.
-extension Rollout {
+extension DeploymentRollout {
   static let replicaOverrideSwitch = ObjectKey(
     .configMap, namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
   static let replicaOverrideReason = "RolloutSteered"
@@ -30,7 +30,7 @@ extension Rollout {
     return sets.filter { !$0.isBeingDeleted }.compactMap { set in
       let size: Int64
       if let replicaOverride {
-        size = ReplicaOverride.pods(
+        size = ReplicaOverride.podCount(
           atPercent: replicaOverride.percents[set.hash] ?? 0, of: spec.replicas)
       } else {
         let total = max(set.desired ?? 0, set.replicas, 1)

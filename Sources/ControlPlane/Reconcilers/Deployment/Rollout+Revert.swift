@@ -7,7 +7,7 @@ import ReconcilerKit
 /// The set that last completed a rollout has the fallback annotation. A rollback removes it in the
 /// same transaction, and only a complete rollout sets it again, so two broken revisions never
 /// alternate.
-extension Rollout {
+extension DeploymentRollout {
   private var fallbacks: [OwnedReplicaSet] {
     sets.filter { $0.object.meta.annotations[DeploymentAnnotation.fallback] != nil }
   }
@@ -15,14 +15,14 @@ extension Rollout {
   /// Returns the next step that moves the fallback annotation, or nil if it is on the right set.
   func fallbackAnnotationStep() -> Step? {
     guard spec.options.revertsOnFailure else {
-      return fallbacks.first.map { Step([setFallback($0, false)]) }
+      return fallbacks.first.map { Step([fallbackAnnotationIntent($0, false)]) }
     }
     guard let stableSet else { return nil }
     if let other = fallbacks.first(where: { $0.key != stableSet.key }) {
-      return Step([setFallback(other, false)], guards: [.unchanged(stableSet.object)])
+      return Step([fallbackAnnotationIntent(other, false)], guards: [.unchanged(stableSet.object)])
     }
     return fallbacks.isEmpty
-      ? Step([setFallback(stableSet, true)], guards: [.unchanged(deployment)]) : nil
+      ? Step([fallbackAnnotationIntent(stableSet, true)], guards: [.unchanged(deployment)]) : nil
   }
 
   /// The set that has all pods while no rollout is in progress. It may not be the newest, because
@@ -41,7 +41,7 @@ extension Rollout {
   /// failure.
   func revertStep() -> Step? {
     guard spec.options.revertsOnFailure, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
-      set.key != newSet?.key, !set.isBeingDeleted, !hasMissingCopy(set.template),
+      set.key != newSet?.key, !set.isBeingDeleted, !pinsDeletedCopy(set.template),
       !set.template.isEmpty
     else { return nil }
     var updated = AppsV1.Deployment(deployment)
@@ -53,10 +53,10 @@ extension Rollout {
       regarding: deployment, type: .warning, reason: "RolloutReverted",
       message: "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
     return Step(
-      [.update(from: deployment, to: updated.json), setFallback(set, false)], event: event)
+      [.update(from: deployment, to: updated.json), fallbackAnnotationIntent(set, false)], event: event)
   }
 
-  private func setFallback(_ set: OwnedReplicaSet, _ isFallback: Bool) -> Intent {
+  private func fallbackAnnotationIntent(_ set: OwnedReplicaSet, _ isFallback: Bool) -> WriteIntent {
     var updated = AppsV1.ReplicaSet(set.object)
     updated.metadata.annotations[DeploymentAnnotation.fallback] = isFallback ? "true" : nil
     return .update(from: set.object, to: updated.json)

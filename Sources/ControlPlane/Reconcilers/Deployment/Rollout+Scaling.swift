@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// Computes the size of each ReplicaSet. After every step, there are at most `replicas` plus the
 /// surge in pods, and at least as many available pods as the strategy requires.
-extension Rollout {
+extension DeploymentRollout {
   // MARK: - Scaling the Deployment
 
   /// Whether a set was sized for a different replica count (isScalingEvent).
@@ -15,11 +15,11 @@ extension Rollout {
 
   /// Scales without advancing the rollout: the only active set, or all active sets proportionally
   /// (deployment controller, scale).
-  func scale() -> [Step] {
+  func scalingSteps() -> [Step] {
     let active = sets.indices.filter { sets[$0].isActive }
     if active.count <= 1 {
       guard let index = active.first ?? newSetIndex ?? sets.indices.last else { return [] }
-      return scale(index, to: spec.replicas).map { [$0] } ?? []
+      return scaleReplicaSet(index, to: spec.replicas).map { [$0] } ?? []
     }
     if let newSetIndex, isSaturated(sets[newSetIndex]) {
       return oldSets.filter(\.isActive).compactMap { scaleStep($0, to: 0) }
@@ -33,11 +33,11 @@ extension Rollout {
   }
 
   /// Scales one set. Scaling up is limited by the available capacity.
-  private func scale(_ index: Int, to replicas: Int64) -> Step? {
+  private func scaleReplicaSet(_ index: Int, to replicas: Int64) -> Step? {
     let set = sets[index]
     if set.isBeingDeleted { return nil }
     guard replicas > set.replicas else { return scaleStep(set, to: replicas) }
-    guard let capacity = capacity(for: index) else { return nil }
+    guard let capacity = maxAllowedReplicas(for: index) else { return nil }
     let reachable = max(set.replicas, min(replicas, capacity))
     // Without capacity the set is left unchanged, because updating its annotations would make the
     // scaling look complete.
@@ -62,13 +62,13 @@ extension Rollout {
     }
     var added: Int64 = 0
     var sizes = order.map { index in
-      let share = share(of: sets[index], toAdd: toAdd, added: added)
+      let share = proportionalShare(of: sets[index], toAdd: toAdd, added: added)
       added += share
       return sets[index].replicas + share
     }
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
     var steps: [Step] = []
-    var spare = toAdd > 0 ? capacity(for: nil) ?? 0 : 0
+    var spare = toAdd > 0 ? maxAllowedReplicas(for: nil) ?? 0 : 0
     // With a surge far above 100 %, a set would create pods that the next step deletes.
     let sizeMax = min(2 * spec.replicas, Int64(Int32.max))
     for (index, proportionalSize) in zip(order, sizes) {
@@ -87,7 +87,7 @@ extension Rollout {
 
   /// Returns a set's proportional share of the replicas that are added or removed
   /// (deploymentutil.GetReplicaSetProportion).
-  private func share(of set: OwnedReplicaSet, toAdd: Int64, added: Int64) -> Int64 {
+  private func proportionalShare(of set: OwnedReplicaSet, toAdd: Int64, added: Int64) -> Int64 {
     guard toAdd != 0, toAdd != added else { return 0 }
     let remaining = toAdd - added
     guard spec.replicas > 0 else { return max(-set.replicas, remaining) }
@@ -109,7 +109,7 @@ extension Rollout {
     let set = sets[newSetIndex]
     if set.replicas > spec.replicas {
       if let step = scaleStep(set, to: spec.replicas) { steps.append(step) }
-    } else if set.replicas < spec.replicas, let capacity = capacity(for: newSetIndex) {
+    } else if set.replicas < spec.replicas, let capacity = maxAllowedReplicas(for: newSetIndex) {
       let reachable = min(newSetReplicasMax, capacity)
       if reachable > set.replicas, let step = scaleStep(set, to: reachable) { steps.append(step) }
     }
@@ -130,11 +130,11 @@ extension Rollout {
     if hasCanary { old.sort { $0.revision > $1.revision } }
     let availableMin = hasCanary ? oldReplicasDuringCanary : spec.availableMin
     let newAvailable =
-      hasCanary ? 0 : podBounds(new).remainingAvailable(at: min(new.replicas, spec.replicas))
+      hasCanary ? 0 : podCountBounds(new).remainingAvailable(at: min(new.replicas, spec.replicas))
     let newUnavailable = new.replicas - min(newAvailable, new.replicas)
     let scaleDownMax = total - availableMin - newUnavailable
     guard scaleDownMax > 0 else { return [] }
-    let pods = old.map(podBounds)
+    let pods = old.map(podCountBounds)
     var sizes: [Int64] = []
     var removed: Int64 = 0
     for (set, pods) in zip(old, pods) {
@@ -164,7 +164,7 @@ extension Rollout {
 
   /// Returns guards that the set's unready pods are still unready, because the view may be stale.
   private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
-    let unready = ControllerRefManager.controlled(.pod, by: set.object, in: view).filter {
+    let unready = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
     return unready.count <= Self.guardsMax ? unready.map { .unchanged($0) } : []
@@ -180,6 +180,6 @@ extension Rollout {
     guard !oldPodsRemain, let newSetIndex, !sets[newSetIndex].isBeingDeleted,
       sets[newSetIndex].replicas != spec.replicas
     else { return [] }
-    return scale(newSetIndex, to: spec.replicas).map { [$0] } ?? []
+    return scaleReplicaSet(newSetIndex, to: spec.replicas).map { [$0] } ?? []
   }
 }

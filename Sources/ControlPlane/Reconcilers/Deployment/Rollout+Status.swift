@@ -4,10 +4,10 @@ import Objects
 import ReconcilerKit
 
 /// Computes a Deployment's status (apps/v1 DeploymentStatus).
-extension Rollout {
+extension DeploymentRollout {
   static let progressing = "Progressing"
 
-  private struct Counts: Equatable {
+  private struct ReplicaCounts: Equatable {
     var replicas: Int64
     var updated: Int64
     var ready: Int64
@@ -15,17 +15,17 @@ extension Rollout {
     var unavailable: Int64
   }
 
-  private var counts: Counts {
+  private var counts: ReplicaCounts {
     let available = sets.reduce(0) { $0 + $1.status.available }
-    return Counts(
+    return ReplicaCounts(
       replicas: sets.reduce(0) { $0 + $1.status.replicas },
       updated: newSet?.status.replicas ?? 0, ready: sets.reduce(0) { $0 + $1.status.ready },
       available: available,
       unavailable: max(0, sets.reduce(0) { $0 + $1.replicas } - available))
   }
 
-  private var lastCounts: Counts {
-    Counts(
+  private var lastCounts: ReplicaCounts {
+    ReplicaCounts(
       replicas: max(0, status.replicas), updated: max(0, status.updatedReplicas),
       ready: max(0, status.readyReplicas), available: max(0, status.availableReplicas),
       unavailable: max(0, status.unavailableReplicas))
@@ -120,9 +120,9 @@ extension Rollout {
           "Deployment does not have minimum availability."), at: now)
     var requeueAfter: Duration?
     if scope == .rollout {
-      updateProgressing(counts, in: &conditions)
+      updateProgressingCondition(counts, in: &conditions)
       updateReplicaFailure(in: &conditions)
-      requeueAfter = [deadlineDelay(conditions), canary?.remaining].compactMap(\.self).min()
+      requeueAfter = [timeUntilProgressDeadline(conditions), canary?.remaining].compactMap(\.self).min()
     } else if scope == .replicaOverride {
       let condition = replicaOverrideCondition
       conditions.update(
@@ -130,7 +130,7 @@ extension Rollout {
       updateReplicaFailure(in: &conditions)
     }
     var updated = AppsV1.Deployment(deployment)
-    updated.status = status(counts, conditions, collisions)
+    updated.status = makeStatus(counts, conditions, collisions)
     if let revision {
       updated.metadata.annotations[DeploymentAnnotation.revision] = String(revision)
     }
@@ -140,7 +140,7 @@ extension Rollout {
     return (step, requeueAfter)
   }
 
-  private func status(_ counts: Counts, _ conditions: [Condition], _ collisions: Int64?)
+  private func makeStatus(_ counts: ReplicaCounts, _ conditions: [Condition], _ collisions: Int64?)
     -> AppsV1.DeploymentStatus
   {
     var status = status
@@ -159,7 +159,7 @@ extension Rollout {
   }
 
   /// Updates the Progressing condition (deployment controller, syncRolloutStatus).
-  private func updateProgressing(_ counts: Counts, in conditions: inout [Condition]) {
+  private func updateProgressingCondition(_ counts: ReplicaCounts, in conditions: inout [Condition]) {
     guard let deadline = spec.progressDeadlineSeconds else {
       return conditions.remove(Self.progressing)
     }
@@ -200,7 +200,7 @@ extension Rollout {
     conditions.update(.init(type, failure.status, failure.reason, failure.message), at: now)
   }
 
-  func createFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
+  func creationFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "False", "ReplicaSetCreateError",
@@ -224,7 +224,7 @@ extension Rollout {
   }
 
   /// Returns the time until a stalled rollout exceeds its progress deadline.
-  private func deadlineDelay(_ conditions: [Condition]) -> Duration? {
+  private func timeUntilProgressDeadline(_ conditions: [Condition]) -> Duration? {
     guard let deadlineDelay = spec.progressDeadlineSeconds, !isComplete,
       let condition = conditions[Self.progressing],
       condition.reason != "ProgressDeadlineExceeded",

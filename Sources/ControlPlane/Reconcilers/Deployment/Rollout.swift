@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 /// A snapshot of a Deployment and its ReplicaSets, from which the next rollout steps are computed.
-struct Rollout {
+struct DeploymentRollout {
   let deployment: StoredObject
   let key: ObjectKey
   let status: AppsV1.DeploymentStatus
@@ -28,7 +28,7 @@ struct Rollout {
     self.view = view
     self.now = now
     self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
-    copies = ConfigurationCopy.all(of: deployment, in: view)
+    copies = ConfigurationCopy.ownedCopies(of: deployment, in: view)
     // A Deployment that was written directly to the store lacks the defaults that its ReplicaSet
     // has. Without the second search, every plan would create another ReplicaSet.
     newSetIndex =
@@ -53,12 +53,12 @@ struct Rollout {
   /// An up-to-date status counts every pod created before it, and `ReplicaSetReconciler` creates
   /// later pods only up to the current size. The pods in the view are less reliable, because they
   /// may be older than the status.
-  private func podCountBound(_ set: OwnedReplicaSet) -> Int64? {
+  private func podCountUpperBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
     if set.isBeingDeleted {
       // Its controller creates no more pods, so a synced view has all of them.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
-      let pods = ControllerRefManager.controlled(.pod, by: set.object, in: view)
+      let pods = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view)
       return Int64(pods.count(where: \.isActivePod))
     }
     return set.isObserved ? counted : nil
@@ -76,10 +76,10 @@ struct Rollout {
   ///
   /// Kubernetes counts the sets' desired replicas, so pods that a set has not deleted yet can
   /// exceed the surge. Here they count until they are terminating.
-  func capacity(for setIndex: Int?) -> Int64? {
+  func maxAllowedReplicas(for setIndex: Int?) -> Int64? {
     var capacity = spec.podsMax
     for index in sets.indices {
-      guard let podCountBound = podCountBound(sets[index]) else { return nil }
+      guard let podCountBound = podCountUpperBound(sets[index]) else { return nil }
       if index != setIndex { capacity -= podCountBound }
     }
     return max(0, capacity - orphanedPodCount)
@@ -99,18 +99,18 @@ struct Rollout {
   /// Returns conservative bounds for a set's pods from its status and the view, because either may
   /// be stale. Nothing is certain until its controller has observed the spec: the set may have been
   /// scaled down and up again.
-  func podBounds(_ set: OwnedReplicaSet) -> PodBounds {
+  func podCountBounds(_ set: OwnedReplicaSet) -> PodCountBounds {
     let counts = PodCounts(
-      of: ControllerRefManager.controlled(.pod, by: set.object, in: view),
+      of: ControllerRefManager.controlledObjects(.pod, by: set.object, in: view),
       minReadySeconds: set.minReadySeconds,
       now: now)
-    guard set.isObserved else { return PodBounds(available: 0, ready: set.replicas) }
-    return PodBounds(
+    guard set.isObserved else { return PodCountBounds(available: 0, ready: set.replicas) }
+    return PodCountBounds(
       available: min(Int64(counts.available), set.status.available),
       ready: max(Int64(counts.ready), set.status.ready))
   }
 
-  struct PodBounds {
+  struct PodCountBounds {
     /// A lower bound.
     let available: Int64
     /// An upper bound.
@@ -127,7 +127,7 @@ struct Rollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || ControllerRefManager.controlled(.pod, by: set.object, in: view).contains {
+        || ControllerRefManager.controlledObjects(.pod, by: set.object, in: view).contains {
           $0.pod?.isTerminal == false
         }
     }

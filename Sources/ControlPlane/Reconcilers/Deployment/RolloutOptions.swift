@@ -15,7 +15,7 @@ struct RolloutOptions {
   init(of deployment: StoredObject) {
     revertsOnFailure = deployment.meta[.revertOnFailure] == "true"
     rollsOnChange = deployment.meta[.rolloutOnChange] == "true"
-    canarySeconds = OwnedReplicaSet.number(deployment.meta[.canarySeconds]) ?? 10
+    canarySeconds = OwnedReplicaSet.parseNonNegativeInt(deployment.meta[.canarySeconds]) ?? 10
     usesReplicaOverride = deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil
   }
 }

@@ -13,13 +13,13 @@ enum TemplateHash {
   private static let alphabet = Array("bcdfghjklmnpqrstvwxz2456789".utf8)
 
   /// `collisions` is the number of name collisions so far (`status.collisionCount`).
-  static func text(of template: JSONValue, collisions: Int64) -> String {
+  static func hashString(of template: JSONValue, collisions: Int64) -> String {
     var hash: UInt32 = 2_166_136_261
-    func mix(_ byte: UInt8) { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
-    for byte in canonical(template).text().utf8 { mix(byte) }
+    func hashByte(_ byte: UInt8) { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
+    for byte in canonicalJSON(template).text().utf8 { hashByte(byte) }
     if collisions > 0 {
       for shift in stride(from: 0, to: 64, by: 8) {
-        mix(UInt8(truncatingIfNeeded: collisions >> shift))
+        hashByte(UInt8(truncatingIfNeeded: collisions >> shift))
       }
     }
     let letters = String(hash).utf8.map { alphabet[Int($0) % alphabet.count] }
@@ -32,7 +32,7 @@ enum TemplateHash {
     -> Bool
   {
     func areEquivalent(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec) -> Bool {
-      left == right || canonical(normalized(left)) == canonical(normalized(right))
+      left == right || canonicalJSON(normalized(left)) == canonicalJSON(normalized(right))
     }
     // Normalizing a pod spec is expensive. The images or the metadata usually decide without it.
     guard left.spec.containers.map(\.image) == right.spec.containers.map(\.image),
@@ -67,28 +67,28 @@ enum TemplateHash {
   /// Returns the template with sorted fields, and without its hash label, nulls, empty labels and
   /// annotations, and empty fields that are not stored. It thus equals templates from releases that
   /// stored those fields.
-  static func canonical(_ template: JSONValue) -> JSONValue {
+  static func canonicalJSON(_ template: JSONValue) -> JSONValue {
     guard let object = template.object else { return template }
     var template = CoreV1.PodTemplateSpec(
-      EmptyFields.removed(from: object, type: "core.v1.PodTemplateSpec"))
+      EmptyFieldRemover.removingEmptyFields(from: object, type: "core.v1.PodTemplateSpec"))
     if !template.metadata.isEmpty {
       template.metadata.labels[label] = nil
       // Writing an empty map removes it.
       template.metadata.annotations = template.metadata.annotations
     }
-    return sorted(template.value)
+    return sortingFields(template.value)
   }
 
-  private static func sorted(_ value: JSONValue) -> JSONValue {
+  private static func sortingFields(_ value: JSONValue) -> JSONValue {
     switch value {
     case .object(let object):
       let members = object.members.filter { member in
         !member.value.isNull && member.value.array?.isEmpty != true
       }
-      .map { JSONObject.Member(name: $0.name, value: sorted($0.value)) }
+      .map { JSONObject.Member(name: $0.name, value: sortingFields($0.value)) }
       .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
       return .object(JSONObject(members))
-    case .array(let elements): return .array(elements.map(sorted))
+    case .array(let elements): return .array(elements.map(sortingFields))
     case .null, .bool, .number, .string: return value
     }
   }

@@ -14,7 +14,7 @@ struct ResourceClaim {
   }
 
   /// Returns the claim of a pod's entry, or the reason why the pod cannot use it.
-  static func find(
+  static func findUsableClaim(
     _ entry: PodResourceClaim, of pod: StoredObject, read: (ObjectKey) -> StoredObject?
   )
     throws(UnschedulableError) -> ResourceClaim
@@ -24,7 +24,7 @@ struct ResourceClaim {
         message:
           "no ResourceClaim has been created from the template \"\(entry.template ?? "")\" yet")
     }
-    guard let object = PodSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
+    guard let object = PodConfigSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
     else {
       throw UnschedulableError(message: "resourceclaim \"\(name)\" not found")
     }
@@ -54,7 +54,7 @@ struct ResourceClaim {
     return consumers.count < Self.consumersMax ? nil : "is used by \(Self.consumersMax) other pods"
   }
 
-  var addFinalizerIntent: Intent {
+  var addFinalizerIntent: WriteIntent {
     var updated = view
     updated.metadata.finalizers.append(Self.finalizer)
     return .update(from: object, to: updated.json)
@@ -62,8 +62,8 @@ struct ResourceClaim {
 
   /// Returns the write that reserves the claim for a pod, and allocates it if it has no devices
   /// yet.
-  func reservation(for pod: StoredObject, allocating result: ResourceV1.AllocationResult? = nil)
-    -> Intent
+  func reserveIntent(for pod: StoredObject, allocating result: ResourceV1.AllocationResult? = nil)
+    -> WriteIntent
   {
     var updated = view
     updated.status.allocation = allocation ?? result
@@ -74,7 +74,7 @@ struct ResourceClaim {
 
   /// Returns the write that removes a consumer. The devices become free with the last one, unless
   /// another program has allocated them.
-  func release(by uid: String) -> Intent {
+  func releaseIntent(by uid: String) -> WriteIntent {
     var updated = view
     updated.status.reservedFor.removeAll { $0.uid == uid }
     if updated.status.reservedFor.isEmpty, isProtected { updated.status = .empty }

@@ -12,7 +12,7 @@ public struct ResourceClaimReconciler: Reconciler {
   public let name = "resource-claim"
   public let eventSource = "resource_claim"
   public let electsLeader = true
-  public let collections: [Collection] = .of([.event, .pod, .resourceClaim, .resourceClaimTemplate])
+  public let collections: [KeyCollection] = .collections([.event, .pod, .resourceClaim, .resourceClaimTemplate])
 
   public init() {}
 
@@ -31,27 +31,27 @@ public struct ResourceClaimReconciler: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let object = view[key] else { return .nothing }
     // Each collection has its own watch, so an absent object may just not have arrived yet.
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
     switch key.kind {
-    case .pod: return Self.ensureClaims(for: object, in: view, &context.random)
-    case .resourceClaim: return Self.release(ResourceClaim(object), in: view)
+    case .pod: return Self.planMissingClaim(for: object, in: view, &context.random)
+    case .resourceClaim: return Self.planRelease(ResourceClaim(object), in: view)
     default: return .nothing
     }
   }
 
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let key) = key, let pod = view[key], pod.pod != nil else { return .nothing }
-    return Self.failure(of: pod, rejection.message, in: view)
+    return Self.planFailureEvent(of: pod, rejection.message, in: view)
   }
 
-  private static func failure(of pod: StoredObject, _ message: String, in view: ClusterView) -> Plan
+  private static func planFailureEvent(of pod: StoredObject, _ message: String, in view: ClusterView) -> ReconcilePlan
   {
     .recording([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
   }
@@ -59,32 +59,32 @@ public struct ResourceClaimReconciler: Reconciler {
   // MARK: - Pods
 
   /// Plans one step for the first claim entry that needs one. Each write triggers another plan.
-  private static func ensureClaims(
+  private static func planMissingClaim(
     for pod: StoredObject, in view: ClusterView, _ random: inout PRNG
   )
-    -> Plan
+    -> ReconcilePlan
   {
     guard let info = pod.pod, !info.isTerminal, !pod.meta.isBeingDeleted else { return .nothing }
     for entry in info.resourceClaims {
-      let key = entry.claim.flatMap { PodSources.key(.resourceClaim, $0, in: pod.meta.namespace) }
+      let key = entry.claim.flatMap { PodConfigSources.key(.resourceClaim, $0, in: pod.meta.namespace) }
       if let claim = key.flatMap({ view[$0] }).map(ResourceClaim.init) {
         // A pod that was created with a nodeName never reaches the scheduler.
         guard !info.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
           claim.unusableReason(to: pod, as: entry) == nil
         else { continue }
-        return Plan([Step([claim.reservation(for: pod)], guards: [.exists(pod)])])
+        return ReconcilePlan([Step([claim.reserveIntent(for: pod)], guards: [.exists(pod)])])
       }
       guard let name = entry.template, key.map({ view.isUnreadable(.object($0)) }) != true else {
         continue
       }
       guard
-        let template = PodSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace).flatMap(
+        let template = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace).flatMap(
           { view[$0] })
       else {
-        return failure(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
+        return planFailureEvent(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }
-      let claim = ObjectNames.generated("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
-      return Plan([createStep(of: claim, from: template, for: entry, of: pod)])
+      let claim = ObjectNames.generateName("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
+      return ReconcilePlan([createStep(of: claim, from: template, for: entry, of: pod)])
     }
     return .nothing
   }
@@ -111,36 +111,36 @@ public struct ResourceClaimReconciler: Reconciler {
 
   // MARK: - Claims
 
-  private static func release(_ claim: ResourceClaim, in view: ClusterView) -> Plan {
+  private static func planRelease(_ claim: ResourceClaim, in view: ClusterView) -> ReconcilePlan {
     let (object, meta) = (claim.object, claim.object.meta)
     let consumers = claim.consumers
     for consumer in consumers where consumer.apiGroup.isEmpty && consumer.resource == "pods" {
-      guard let key = PodSources.key(.pod, consumer.name, in: meta.namespace),
+      guard let key = PodConfigSources.key(.pod, consumer.name, in: meta.namespace),
         !view.isUnreadable(.object(key)),
-        view[key].map({ $0.meta.uid != consumer.uid || isDone($0) }) ?? true
+        view[key].map({ $0.meta.uid != consumer.uid || willNeverRunAgain($0) }) ?? true
       else { continue }
-      return Plan([
-        Step([claim.release(by: consumer.uid)], guards: [.unchangedOrAbsent(key, in: view)])
+      return ReconcilePlan([
+        Step([claim.releaseIntent(by: consumer.uid)], guards: [.unchangedOrAbsent(key, in: view)])
       ])
     }
     guard consumers.isEmpty else { return .nothing }
     if claim.isProtected {
       if claim.allocation != nil {
-        return meta.isBeingDeleted ? Plan([Step([claim.release(by: "")])]) : .nothing
+        return meta.isBeingDeleted ? ReconcilePlan([Step([claim.releaseIntent(by: "")])]) : .nothing
       }
       // The scheduler adds the finalizer before it allocates.
       let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
-      guard meta.isBeingDeleted || users.allSatisfy(isDone) else { return .nothing }
-      return Plan([Step([.removingFinalizer(object, named: ResourceClaim.finalizer)])])
+      guard meta.isBeingDeleted || users.allSatisfy(willNeverRunAgain) else { return .nothing }
+      return ReconcilePlan([Step([.removingFinalizer(object, named: ResourceClaim.finalizer)])])
     }
     guard !meta.isBeingDeleted, let owner = meta.controller.flatMap({ view.object(uid: $0.uid) }),
-      owner.pod != nil, isDone(owner)
+      owner.pod != nil, willNeverRunAgain(owner)
     else { return .nothing }
-    return Plan([Step([.delete(object, DeleteOptions())])])
+    return ReconcilePlan([Step([.delete(object, DeleteOptions())])])
   }
 
   /// Returns whether the pod will never run again.
-  private static func isDone(_ pod: StoredObject) -> Bool {
+  private static func willNeverRunAgain(_ pod: StoredObject) -> Bool {
     pod.pod?.isTerminal == true || pod.meta.isBeingDeleted && pod.pod?.node.isEmpty == true
   }
 }

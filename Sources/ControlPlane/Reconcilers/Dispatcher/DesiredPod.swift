@@ -51,17 +51,17 @@ struct DesiredPod {
     value["metadata"] = metadata.value
     value["spec"] = source.spec.value
     value["node"] = previous == nil ? nodeLabels() : previous?["node"]
-    value[ServiceLinks.member] = services(previous: previous)
+    value[ServiceLinks.member] = serviceLinksField(previous: previous)
     value["runtimeHandler"] = previous?["runtimeHandler"] ?? runtimeHandler()
     value["podSecurity"] = previous == nil ? podSecurityLevel() : previous?["podSecurity"]
-    value["claims"] = claims(previous: previous?["claims"]?.object ?? JSONObject())
-    value["csiDrivers"] = csiDrivers(previous: previous?["csiDrivers"]?.object ?? JSONObject())
-    value["resourceClaims"] = resourceClaims(
+    value["claims"] = volumeClaimsField(previous: previous?["claims"]?.object ?? JSONObject())
+    value["csiDrivers"] = csiDriversField(previous: previous?["csiDrivers"]?.object ?? JSONObject())
+    value["resourceClaims"] = resourceClaimsField(
       previous: previous?["resourceClaims"]?.object ?? JSONObject())
     // During an upgrade, an older dispatcher removes this field. The two must not keep overwriting
     // each other.
     if previous == nil || previous?["origin"] != nil {
-      value["origin"] = origin(previous: previous?["origin"])
+      value["origin"] = originField(previous: previous?["origin"])
     }
     value[PodDrain.delayField] = previous.flatMap(drainSeconds)
     value[PodDrain.drainedField] = previous?[PodDrain.drainedField]
@@ -89,7 +89,7 @@ struct DesiredPod {
   }
 
   /// The namespace needs no guard: a stale value is corrected at the pod's next change.
-  private func origin(previous: JSONValue?) -> JSONValue {
+  private func originField(previous: JSONValue?) -> JSONValue {
     var origin = previous?.object ?? JSONObject()
     if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
       origin["namespaceUID"] = .string(namespace.meta.uid)
@@ -103,7 +103,7 @@ struct DesiredPod {
   }
 
   private mutating func nodeLabels() -> JSONValue? {
-    guard pod.pod?.requirements.hasNodeConstraints == true, let object = read(node) else {
+    guard pod.pod?.requirements.hasNodeConstraints == true, let object = readAndGuardObject(node) else {
       return nil
     }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
@@ -111,26 +111,26 @@ struct DesiredPod {
 
   private mutating func runtimeHandler() -> JSONValue? {
     guard let name = source.spec.runtimeClassName, !name.isEmpty else { return nil }
-    return read(ObjectKey(.runtimeClass, name: name)).map {
+    return readAndGuardObject(ObjectKey(.runtimeClass, name: name)).map {
       .string(NodeV1.RuntimeClass($0).handler)
     }
   }
 
   /// Admission cannot know whether the pod's node runs every pod as a host process.
   private mutating func podSecurityLevel() -> JSONValue? {
-    read(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(in: view).map(
+    readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(in: view).map(
       JSONValue.string)
   }
 
   /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
-  private mutating func read(_ key: ObjectKey) -> StoredObject? {
+  private mutating func readAndGuardObject(_ key: ObjectKey) -> StoredObject? {
     guards.append(.unchangedOrAbsent(key, in: view))
     return view[key]
   }
 
   // MARK: - Services
 
-  private func services(previous: JSONObject?) -> JSONValue? {
+  private func serviceLinksField(previous: JSONObject?) -> JSONValue? {
     let canExpand = view[.actualNode(node.name)].map(Self.expandsServiceLinks) == true
     // A wildcard is replaced if the node's agent has been downgraded.
     if let previous, canExpand || previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
@@ -146,7 +146,7 @@ struct DesiredPod {
       }
     }
     for service in all {
-      guard let entry = ServiceLinks.entry(ServiceRecord(service.json)) else { continue }
+      guard let entry = ServiceLinks.linkEntry(ServiceRecord(service.json)) else { continue }
       links[service.meta.name] = entry
     }
     return links.isEmpty ? nil : .object(links)
@@ -158,25 +158,25 @@ struct DesiredPod {
 
   // MARK: - Claims
 
-  private mutating func claims(previous: JSONObject) -> JSONValue? {
+  private mutating func volumeClaimsField(previous: JSONObject) -> JSONValue? {
     var claims = previous
     var remaining = Self.claimsPerStepMax
     for name in pod.pod?.claims ?? []
     where remaining > 0 && previous[name]?["volume"] == nil {
       let before = guards
-      claims[name] = claim(name)
+      claims[name] = volumeClaimEntry(name)
       if claims[name] == previous[name] { guards = before } else { remaining -= 1 }
     }
     return claims.isEmpty ? nil : .object(claims)
   }
 
-  private mutating func resourceClaims(previous: JSONObject) -> JSONValue? {
+  private mutating func resourceClaimsField(previous: JSONObject) -> JSONValue? {
     var claims = previous
     var remaining = Self.resourceClaimsPerStepMax
     let entries = pod.pod?.resourceClaims ?? []
     for entry in entries where remaining > 0 && previous[entry.name]?["uid"] == nil {
       let before = guards
-      claims[entry.name] = resourceClaim(entry)
+      claims[entry.name] = resourceClaimEntry(entry)
       if claims[entry.name] == previous[entry.name] { guards = before } else { remaining -= 1 }
     }
     // The node waits for every entry in the spec, including those that need no claim.
@@ -187,10 +187,10 @@ struct DesiredPod {
     return claims.isEmpty ? nil : .object(claims)
   }
 
-  private mutating func resourceClaim(_ entry: PodResourceClaim) -> JSONValue {
+  private mutating func resourceClaimEntry(_ entry: PodResourceClaim) -> JSONValue {
     let claim: ResourceClaim
     do {
-      claim = try ResourceClaim.find(entry, of: pod) { read($0) }
+      claim = try ResourceClaim.findUsableClaim(entry, of: pod) { readAndGuardObject($0) }
     } catch {
       return ["problem": .string(error.message)]
     }
@@ -214,7 +214,7 @@ struct DesiredPod {
   }
 
   /// A spec stays after its CSIDriver is deleted, so that the pod's volumes remain valid.
-  private mutating func csiDrivers(previous: JSONObject) -> JSONValue? {
+  private mutating func csiDriversField(previous: JSONObject) -> JSONValue? {
     var drivers = previous
     var remaining = Self.driversPerStepMax
     for name in Self.csiDriverNames(of: value).sorted() where remaining > 0 {
@@ -228,22 +228,22 @@ struct DesiredPod {
     return drivers.isEmpty ? nil : .object(drivers)
   }
 
-  private mutating func claim(_ name: String) -> JSONValue {
-    func problem(_ text: String) -> JSONValue {
+  private mutating func volumeClaimEntry(_ name: String) -> JSONValue {
+    func problemEntry(_ text: String) -> JSONValue {
       ["problem": .string("persistentvolumeclaim \"\(name)\" \(text)")]
     }
-    guard let key = PodSources.key(.persistentVolumeClaim, name, in: pod.meta.namespace),
-      let claim = VolumeClaim(read(key))
-    else { return problem("not found") }
-    if claim.meta.isBeingDeleted { return problem("is being deleted") }
+    guard let key = PodConfigSources.key(.persistentVolumeClaim, name, in: pod.meta.namespace),
+      let claim = VolumeClaim(readAndGuardObject(key))
+    else { return problemEntry("not found") }
+    if claim.meta.isBeingDeleted { return problemEntry("is being deleted") }
     if let reason = claim.ownershipError(forPod: pod) { return ["problem": .string(reason)] }
-    guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
+    guard !claim.volumeName.isEmpty, let volume = PersistentVolume(readAndGuardObject(claim.volumeKey)),
       volume.isReserved(for: claim)
-    else { return problem("is not bound; run 'kubectl describe pvc' for the reason") }
+    else { return problemEntry("is not bound; run 'kubectl describe pvc' for the reason") }
     if volume.spec.nodeAffinity != nil,
-      read(node).map({ volume.isReachable(from: $0.meta) }) != true
+      readAndGuardObject(node).map({ volume.isReachable(from: $0.meta) }) != true
     {
-      return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
+      return problemEntry("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }
     // The remaining fields describe how to mount the volume. The node rejects fields that it does
     // not know.

@@ -8,10 +8,10 @@ public import ReconcilerKit
 ///
 /// It has no leader, so that a failover never delays a pod's start. Each write compares the pod, or
 /// its absence, so all replicas may run concurrently and on stale views.
-public struct Dispatcher: Reconciler {
+public struct PodDispatcher: Reconciler {
   public let name = "dispatcher"
   public let electsLeader = false
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
@@ -20,7 +20,7 @@ public struct Dispatcher: Reconciler {
       .resourceClaim, .runtimeClass,
       .service,
     ]
-    collections = read.filter(kinds.contains).map(Collection.objects) + [.nodes]
+    collections = read.filter(kinds.contains).map(KeyCollection.objects) + [.nodes]
   }
 
   // MARK: - Watched changes
@@ -32,20 +32,20 @@ public struct Dispatcher: Reconciler {
     var keys: [StoreKey] = []
     switch object.key {
     case .object(let key) where key.kind == .pod:
-      keys = [old, new].compactMap { $0.flatMap(Self.desiredKey) }
+      keys = [old, new].compactMap { $0.flatMap(Self.desiredPodKey) }
       if keys.count == 2, keys[0] == keys[1] { keys.removeLast() }
-    case .object(let key) where new == nil: keys = Self.grants(ofDeleted: key, in: view)
+    case .object(let key) where new == nil: keys = Self.grantKeys(ofDeleted: key, in: view)
     case .object(let key):
       if key.kind == .node, old?.meta.labels == object.meta.labels { break }
-      keys = Self.pods(dependingOn: object, key, in: view).compactMap(Self.desiredKey)
+      keys = Self.pods(dependingOn: object, key, in: view).compactMap(Self.desiredPodKey)
     case .desiredPod(let node, let uid):
-      keys = [object.key] + Grants(node: node, view: view).keys(ofDesired: object, uid: uid)
+      keys = [object.key] + NodeReadGrants(node: node, view: view).grantKeys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
     case .actualNode(let node):
       guard let old, let new, DesiredPod.expandsServiceLinks(old),
         !DesiredPod.expandsServiceLinks(new)
       else { break }
-      keys = view.pods(onNode: node).compactMap(Self.desiredKey)
+      keys = view.pods(onNode: node).compactMap(Self.desiredPodKey)
     case .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
       .actualVolume, .record,
@@ -55,7 +55,7 @@ public struct Dispatcher: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  private static func desiredKey(of pod: StoredObject) -> StoreKey? {
+  private static func desiredPodKey(of pod: StoredObject) -> StoreKey? {
     guard let node = pod.pod?.node, !node.isEmpty else { return nil }
     let desiredKey = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
     // An empty node name, or one with a slash, would produce a key of another node.
@@ -66,16 +66,16 @@ public struct Dispatcher: Reconciler {
   private static func pods(
     dependingOn object: StoredObject, _ key: ObjectKey, in view: ClusterView
   ) -> [StoredObject] {
-    func users(ofClaim claim: ObjectKey) -> [StoredObject] {
+    func consumerPods(ofClaim claim: ObjectKey) -> [StoredObject] {
       Array(view.members(of: .users(ofClaim: claim)))
     }
     return switch key.kind {
-    case .persistentVolumeClaim, .resourceClaim: users(ofClaim: key)
-    case .persistentVolume: PersistentVolume(object)?.claimKey.map(users) ?? []
+    case .persistentVolumeClaim, .resourceClaim: consumerPods(ofClaim: key)
+    case .persistentVolume: PersistentVolume(object)?.claimKey.map(consumerPods) ?? []
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .csiDriver:
       view.objects(.pod).filter { pod in
-        desiredKey(of: pod).flatMap { view[$0] }.map {
+        desiredPodKey(of: pod).flatMap { view[$0] }.map {
           DesiredPod.csiDriverNames(of: $0.json).contains(key.name)
         } == true
       }
@@ -85,7 +85,7 @@ public struct Dispatcher: Reconciler {
     }
   }
 
-  private static func grants(ofDeleted deleted: ObjectKey, in view: ClusterView) -> [StoreKey] {
+  private static func grantKeys(ofDeleted deleted: ObjectKey, in view: ClusterView) -> [StoreKey] {
     switch deleted.kind {
     case .namespace: view.members(of: .grants(namespace: deleted.name)).map(\.key)
     case .node:
@@ -100,9 +100,9 @@ public struct Dispatcher: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     if case .key(.grant(let node, let bytes)) = key, case .object(let source)? = StoreKey(bytes) {
-      return Grants(node: node, view: view).plan(source)
+      return NodeReadGrants(node: node, view: view).planGrant(source)
     }
     guard case .key(let desiredKey) = key, case .desiredPod(let node, let uid) = desiredKey else {
       return .nothing
@@ -112,14 +112,14 @@ public struct Dispatcher: Reconciler {
       // A pod that reached a terminal phase before it was sent to its node must not start now.
       let isFinished = pod.pod?.isTerminal == true && !pod.meta.isBeingDeleted
       // A node reads its static pods from another source.
-      if existing == nil, isFinished || MirrorPods.staticPodUID(of: pod) != nil { return .nothing }
+      if existing == nil, isFinished || MirrorPodReconciler.staticPodUID(of: pod) != nil { return .nothing }
       // An unreadable desired pod appears as an empty one, and is written again.
       let previous = existing?.json.isEmpty == false ? existing?.json : nil
       let desired = DesiredPod(pod, on: node, previous: previous, in: view)
       // A value that an earlier version encoded differently is not rewritten.
       if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
-      let grants = Grants(node: node, view: view).intents(for: desired.value, uid: uid)
-      return Plan([
+      let grants = NodeReadGrants(node: node, view: view).missingGrantIntents(for: desired.value, uid: uid)
+      return ReconcilePlan([
         Step(grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.guards)
       ]
       )
@@ -132,12 +132,12 @@ public struct Dispatcher: Reconciler {
         return .waiting(for: existing.modRevision)
       }
     }
-    return Plan([Step([.remove(existing)], guards: Self.absenceGuards(of: existing, in: view))])
+    return ReconcilePlan([Step([.remove(existing)], guards: Self.podAbsenceGuards(of: existing, in: view))])
   }
 
   /// Returns guards that the pod is still deleted, or replaced by another with the same name,
   /// because the view may be stale.
-  private static func absenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
+  private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
     let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }
     let key = ObjectKey(.pod, namespace: meta.namespace, name: meta.name)

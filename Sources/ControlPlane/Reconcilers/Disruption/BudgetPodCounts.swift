@@ -16,29 +16,29 @@ struct BudgetPodCounts {
   ]
 
   /// The scale of a pod's controller is not known.
-  struct UnknownScale: Error {
+  struct UnknownScaleError: Error {
     let message: String
     /// A view that has not reached this revision may not have received the controller yet.
     let revision: Int64
   }
 
   init(spec: PolicyV1.PodDisruptionBudgetSpec, pods: [StoredObject], in view: ClusterView)
-    throws(UnknownScale)
+    throws(UnknownScaleError)
   {
     // A value that is neither a number nor a percentage protects every pod.
     if let maxUnavailable = spec.maxUnavailable {
       try sumControllerScales(of: pods, in: view)
-      desired = max(0, expected - max(0, maxUnavailable.scaled(of: expected, rounding: .up) ?? 0))
+      desired = max(0, expected - max(0, maxUnavailable.resolvedValue(of: expected, rounding: .up) ?? 0))
     } else if case .int(let minAvailable) = spec.minAvailable, minAvailable >= 0 {
       (expected, desired) = (Int64(pods.count), Int64(minAvailable))
     } else if let minAvailable = spec.minAvailable {
       try sumControllerScales(of: pods, in: view)
-      desired = max(0, minAvailable.scaled(of: expected, rounding: .up) ?? expected)
+      desired = max(0, minAvailable.resolvedValue(of: expected, rounding: .up) ?? expected)
     }
   }
 
   private mutating func sumControllerScales(of pods: [StoredObject], in view: ClusterView)
-    throws(UnknownScale)
+    throws(UnknownScaleError)
   {
     var counted: Set<StoreKey> = []
     for pod in pods {
@@ -55,23 +55,23 @@ struct BudgetPodCounts {
         expected = min(
           expected + (try WorkloadScale(of: owner, in: view).replicas), Int64(Int32.max))
       } catch {
-        throw UnknownScale(message: error.message, revision: 0)
+        throw UnknownScaleError(message: error.message, revision: 0)
       }
     }
   }
 
   private static func controller(
     of object: StoredObject, for pod: StoredObject, in view: ClusterView
-  ) throws(UnknownScale) -> StoredObject? {
+  ) throws(UnknownScaleError) -> StoredObject? {
     guard let reference = object.meta.controller else { return nil }
     let kind = view.types.storedKind(apiVersion: reference.apiVersion, name: reference.kind)
     if let kind, !scalableKinds.contains(kind), kind.custom?.version.scale == nil {
       let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
-      throw UnknownScale(
+      throw UnknownScaleError(
         message: "\(resource) does not implement the scale subresource", revision: 0)
     }
     guard let owner = view.object(uid: reference.uid), owner.objectKey?.kind == kind else {
-      throw UnknownScale(
+      throw UnknownScaleError(
         message: "found no controllers for pod \"\(pod.meta.name)\"", revision: object.modRevision)
     }
     return owner

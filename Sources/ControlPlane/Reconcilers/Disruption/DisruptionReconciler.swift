@@ -12,7 +12,7 @@ public struct DisruptionReconciler: Reconciler {
   public let eventSource = "controllermanager"
   public let electsLeader = true
   public let batchesChanges = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// A pod that is listed as disrupted and is not deleted within this time counts again.
   private static let deletionTimeout = Duration.seconds(120)
@@ -20,7 +20,7 @@ public struct DisruptionReconciler: Reconciler {
   /// Custom workloads are watched if `kinds` includes CRDs.
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
-    collections = .of([.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
+    collections = .collections([.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
   }
 
   // MARK: - Watched changes
@@ -46,23 +46,23 @@ public struct DisruptionReconciler: Reconciler {
         && old?.meta.isBeingDeleted == new?.meta.isBeingDeleted
       if !isEquivalent { pods = [old, new].compactMap { $0 } }
     } else if BudgetPodCounts.scalableKinds.contains(key.kind) || key.kind.isCustom,
-      !isSame || replicas(of: old, in: view) != replicas(of: new, in: view)
+      !isSame || desiredReplicas(of: old, in: view) != desiredReplicas(of: new, in: view)
     {
       let dependents = [old, new].compactMap { $0 }.flatMap { view.dependents(of: $0.meta.uid) }
       pods = (dependents + dependents.flatMap { view.dependents(of: $0.meta.uid) })
         .filter { $0.objectKey?.kind == .pod }
     }
-    return DisruptionBudget.covering(pods, in: view).map { .key($0.stored.key) }
+    return DisruptionBudget.budgetsCovering(pods, in: view).map { .key($0.stored.key) }
   }
 
-  private func replicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
+  private func desiredReplicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
     guard let workload else { return nil }
     return try? WorkloadScale(of: workload, in: view).replicas
   }
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, key.kind == .podDisruptionBudget,
       let stored = view[key]
     else { return .nothing }
@@ -76,26 +76,26 @@ public struct DisruptionReconciler: Reconciler {
       return .waiting(for: stored.modRevision)
     }
     let pods = budget.pods(in: view)
-    let timeout = Self.pruneDisrupted(of: &budget, pods: pods, now: context.now)
+    let timeout = Self.pruneDisruptedPods(of: &budget, pods: pods, now: context.now)
     let event: PlannedEvent?
-    do throws(BudgetPodCounts.UnknownScale) {
+    do throws(BudgetPodCounts.UnknownScaleError) {
       let counts = try BudgetPodCounts(spec: budget.spec, pods: pods, in: view)
       Self.updateStatus(pods, against: counts, into: &budget, context)
       event = Self.statusEvent(on: stored, pods: pods, counts)
     } catch {
       guard view.syncedRevision >= error.revision else { return .waiting(for: error.revision) }
-      budget.fail(error.message, at: context.now)
+      budget.markSyncFailed(error.message, at: context.now)
       event = PlannedEvent(
         regarding: stored, type: .warning, reason: "CalculateExpectedPodCountFailed",
         message: "Failed to calculate the number of expected pods: \(error.message)")
     }
     let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
-    return Plan(isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
+    return ReconcilePlan(isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
   }
 
   /// Removes the entries of `disruptedPods` whose deletion has happened or timed out. Returns the
   /// time until the next timeout.
-  private static func pruneDisrupted(
+  private static func pruneDisruptedPods(
     of budget: inout DisruptionBudget, pods: [StoredObject], now: WallTime
   ) -> Duration? {
     guard let listed = budget.status.disruptedPods else { return nil }
@@ -129,7 +129,7 @@ public struct DisruptionReconciler: Reconciler {
     budget.status.currentHealthy = Int64(healthy)
     budget.status.desiredHealthy = counts.desired
     budget.status.expectedPods = counts.expected
-    budget.allow(counts.expected > 0 ? max(0, Int64(healthy) - counts.desired) : 0, at: context.now)
+    budget.setAllowedDisruptions(counts.expected > 0 ? max(0, Int64(healthy) - counts.desired) : 0, at: context.now)
   }
 
   private static func statusEvent(

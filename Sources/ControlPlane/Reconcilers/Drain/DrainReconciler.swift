@@ -20,7 +20,7 @@ public import ReconcilerKit
 public struct DrainReconciler: Reconciler {
   public let name = "drain"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.node), .objects(.pod), .objects(.service), .network, .nodes,
   ]
 
@@ -34,16 +34,16 @@ public struct DrainReconciler: Reconciler {
     guard let object = new ?? old else { return [] }
     switch object.key {
     case .object(let key):
-      return key.kind == .pod ? Self.keys(ofTerminating: [old, new].compactMap(\.self)) : []
+      return key.kind == .pod ? Self.drainKeys(ofTerminating: [old, new].compactMap(\.self)) : []
     case .desiredPod(_, let uid):
-      return Self.keys(ofTerminating: [object, view.object(uid: uid)].compactMap(\.self))
+      return Self.drainKeys(ofTerminating: [object, view.object(uid: uid)].compactMap(\.self))
     case .drain: return [.key(object.key)]
     case .record(.endpoints):
       let current = new?.endpoints ?? []
       let removed =
         current.filter { $0.state == .terminating } + Set(old?.endpoints ?? []).subtracting(current)
       let nodes = Set(removed.compactMap(\.node)).sorted()
-      return Self.keys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
+      return Self.drainKeys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
       // Drain keys sort before all record keys.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
@@ -55,7 +55,7 @@ public struct DrainReconciler: Reconciler {
     }
   }
 
-  private static func keys(ofTerminating pods: [StoredObject]) -> [WorkKey] {
+  private static func drainKeys(ofTerminating pods: [StoredObject]) -> [WorkKey] {
     pods.filter { $0.meta.isBeingDeleted || $0.isBeingTerminatedByNode }.map {
       .key(.drain(uid: $0.meta.uid))
     }
@@ -63,17 +63,17 @@ public struct DrainReconciler: Reconciler {
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let drainKey) = key, case .drain(let uid) = drainKey else { return .nothing }
-    let cleanup = view[drainKey].map { [Intent.remove($0)] } ?? []
+    let cleanup = view[drainKey].map { [WriteIntent.remove($0)] } ?? []
     guard let pod = view.object(uid: uid), let node = pod.pod?.node,
       let desired = view[.desiredPod(node: node, uid: uid)],
-      let released = Self.released(desired, of: pod)
-    else { return cleanup.isEmpty ? .nothing : Plan([Step(cleanup)]) }
-    let release = Plan([Step([.put(desired.key, released, from: desired)] + cleanup)])
+      let released = Self.desiredPodAfterDrain(desired, of: pod)
+    else { return cleanup.isEmpty ? .nothing : ReconcilePlan([Step(cleanup)]) }
+    let release = ReconcilePlan([Step([.put(desired.key, released, from: desired)] + cleanup)])
     let drain = PodDrain(pod: pod, view: view)
     if let request = view[drainKey] {
-      return drain.isAcknowledged(request.modRevision) ? release : .nothing
+      return drain.isAppliedByAllProxies(request.modRevision) ? release : .nothing
     }
     // For a deleted pod, the dispatcher has already made these two checks.
     if pod.isBeingTerminatedByNode {
@@ -81,12 +81,12 @@ public struct DrainReconciler: Reconciler {
       guard drain.awaitsAcknowledgements else { return .nothing }
     }
     guard drain.isRecorded else { return .nothing }
-    return Plan([Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
+    return ReconcilePlan([Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
   }
 
   /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for
   /// proxies.
-  private static func released(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
+  private static func desiredPodAfterDrain(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
     var released = desired.json.without(PodDrain.delayField)
     if pod.isBeingTerminatedByNode, desired.json[PodDrain.drainedField] == nil {
       released[PodDrain.drainedField] = true

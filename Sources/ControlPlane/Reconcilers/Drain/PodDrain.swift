@@ -27,7 +27,7 @@ struct PodDrain {
   }
 
   var isProxied: Bool {
-    !view.first(1, of: .proxyReports, where: hasNode).isEmpty && !serviceAddresses.isEmpty
+    !view.firstMembers(1, of: .proxyReports, where: reportingNodeExists).isEmpty && !serviceAddresses.isEmpty
   }
 
   var awaitsAcknowledgements: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
@@ -45,13 +45,13 @@ struct PodDrain {
   }
 
   /// Returns whether every live proxy has applied this revision to its kernel.
-  func isAcknowledged(_ revision: Int64) -> Bool {
+  func isAppliedByAllProxies(_ revision: Int64) -> Bool {
     view.members(of: .proxyReports).allSatisfy {
-      !hasNode($0) || ProxyReport($0.json).acknowledged >= revision
+      !reportingNodeExists($0) || ProxyReport($0.json).acknowledged >= revision
     }
   }
 
-  private func hasNode(_ report: StoredObject) -> Bool {
+  private func reportingNodeExists(_ report: StoredObject) -> Bool {
     guard case .actualProxy(let node) = report.key else { return false }
     return view[ObjectKey(.node, name: node)] != nil
   }
@@ -65,7 +65,7 @@ struct PodDrain {
     var serviceAddresses: [(service: ServiceName, address: IPAddress)] = []
     for service in view.objects(.service, in: pod.meta.namespace, selecting: pod.meta.labels) {
       guard let pods = ServicePods(service), !pods.publishesNotReady, !service.meta.isBeingDeleted,
-        !pods.ports(on: pod).isEmpty
+        !pods.resolvePorts(on: pod).isEmpty
       else { continue }
       let record = ServiceRecord(service.json)
       guard record.isProxied else { continue }

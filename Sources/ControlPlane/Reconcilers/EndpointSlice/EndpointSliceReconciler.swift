@@ -11,7 +11,7 @@ public struct EndpointSliceReconciler: Reconciler {
   public let electsLeader = true
   public let batchesChanges = true
   public let eventSource = "endpoint-slice-controller"
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.service), .objects(.pod), .objects(.node), .objects(.endpointSlice),
   ]
 
@@ -30,7 +30,7 @@ public struct EndpointSliceReconciler: Reconciler {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .service: return [.object(key)]
-    case .pod: return ServicePods.keys(ofPod: old, new, in: view)
+    case .pod: return ServicePods.affectedServiceKeys(ofPod: old, new, in: view)
     case .endpointSlice:
       guard old == nil || object.meta.labels[Self.managerLabel] == Self.manager,
         let service = object.meta.labels[Self.serviceLabel], !service.isEmpty
@@ -42,7 +42,7 @@ public struct EndpointSliceReconciler: Reconciler {
       }
       var keys: [WorkKey] = []
       for pod in view.pods(onNode: key.name) {
-        for key in ServicePods.keys(ofPod: nil, pod, in: view) where !keys.contains(key) {
+        for key in ServicePods.affectedServiceKeys(ofPod: nil, pod, in: view) where !keys.contains(key) {
           keys.append(key)
         }
       }
@@ -55,7 +55,7 @@ public struct EndpointSliceReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let serviceKey) = key, let service = view[serviceKey],
       !service.meta.isBeingDeleted,
       service.objectKey?.kind == .service
@@ -68,25 +68,25 @@ public struct EndpointSliceReconciler: Reconciler {
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
-      return Plan(own.map { Step([.delete($0, DeleteOptions())]) })
+      return ReconcilePlan(own.map { Step([.delete($0, DeleteOptions())]) })
     }
-    let owner = SlicePacking.Owner(
-      object: service, key: pods.key, labels: pods.labels([]), manager: Self.manager,
-      groups: pods.groups(in: view))
+    let owner = EndpointSlicePacker.SliceOwner(
+      object: service, key: pods.key, labels: pods.endpointLabels([]), manager: Self.manager,
+      groups: pods.trafficGroupsByPodUID(in: view))
     var steps: [Step] = []
     for family in pods.families {
       let desiredEndpoints = Self.desiredEndpoints(pods, family, in: view)
-      let packing = SlicePacking(
+      let packing = EndpointSlicePacker(
         owner, family: family,
         slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family },
         desired: desiredEndpoints)
-      steps += packing.steps(random: &context.random)
+      steps += packing.sliceWriteSteps(random: &context.random)
     }
     for slice in own
     where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
       steps.append(Step([.delete(slice, DeleteOptions())]))
     }
-    return Plan(steps)
+    return ReconcilePlan(steps)
   }
 
   private static func slices(
@@ -102,15 +102,15 @@ public struct EndpointSliceReconciler: Reconciler {
     _ pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
     var desiredEndpoints: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
-    for pod in pods.pods(in: view) {
+    for pod in pods.backingPods(in: view) {
       guard let address = ServicePods.address(of: pod, family) else { continue }
-      desiredEndpoints[EndpointPorts(pods.ports(on: pod)), default: []]
-        .append(endpoint(pod, address, pods, in: view))
+      desiredEndpoints[EndpointPorts(pods.resolvePorts(on: pod)), default: []]
+        .append(makeEndpoint(pod, address, pods, in: view))
     }
     return desiredEndpoints
   }
 
-  private static func endpoint(
+  private static func makeEndpoint(
     _ pod: StoredObject, _ address: String, _ pods: ServicePods, in view: ClusterView
   ) -> DiscoveryV1.Endpoint {
     let isServing = pod.pod?.isReady == true

@@ -10,7 +10,7 @@ public import ReconcilerKit
 public struct EndpointsMirror: Reconciler {
   public let name = "endpointslice-mirroring"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.service), .objects(.endpoints), .objects(.endpointSlice),
   ]
 
@@ -32,7 +32,7 @@ public struct EndpointsMirror: Reconciler {
     return names.map { .object(ObjectKey(.endpoints, namespace: key.namespace, name: $0)) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let endpoints = view[key],
       !endpoints.meta.isBeingDeleted
     else { return .nothing }
@@ -52,12 +52,12 @@ public struct EndpointsMirror: Reconciler {
         continue
       }
       let labels = CoreV1.Endpoints(endpoints).metadata.labels
-      let owner = SlicePacking.Owner(
+      let owner = EndpointSlicePacker.SliceOwner(
         object: endpoints, key: key, labels: labels, manager: Self.manager)
-      steps += SlicePacking(owner, family: family, slices: Array(slices), desired: desiredEndpoints)
-        .steps(random: &context.random)
+      steps += EndpointSlicePacker(owner, family: family, slices: Array(slices), desired: desiredEndpoints)
+        .sliceWriteSteps(random: &context.random)
     }
-    return Plan(steps)
+    return ReconcilePlan(steps)
   }
 
   private static func isMirroredSlice(_ object: StoredObject) -> Bool {

@@ -11,7 +11,7 @@ public struct EndpointsReconciler: Reconciler {
   public let electsLeader = true
   public let batchesChanges = true
   public let eventSource = "endpoint-controller"
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.service), .objects(.pod), .objects(.endpoints),
   ]
 
@@ -30,7 +30,7 @@ public struct EndpointsReconciler: Reconciler {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .service: return [.object(key)]
-    case .pod: return ServicePods.keys(ofPod: old, new, in: view)
+    case .pod: return ServicePods.affectedServiceKeys(ofPod: old, new, in: view)
     case .endpoints:
       return [.object(ObjectKey(.service, namespace: key.namespace, name: key.name))]
     default: return []
@@ -39,7 +39,7 @@ public struct EndpointsReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let serviceKey)) = key, serviceKey.kind == .service else {
       return .nothing
     }
@@ -49,60 +49,60 @@ public struct EndpointsReconciler: Reconciler {
       // The registry deletes Endpoints with their Service, but an older release did not. Endpoints
       // that a user created may be waiting for their Service.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
-      let deletion = Intent.delete(old, DeleteOptions())
-      return Plan([Step([deletion], guards: [.absent(.object(serviceKey))])])
+      let deletion = WriteIntent.delete(old, DeleteOptions())
+      return ReconcilePlan([Step([deletion], guards: [.absent(.object(serviceKey))])])
     }
     guard let pods = ServicePods(service), !service.meta.isBeingDeleted else { return .nothing }
-    let (subsets, isTruncated) = Self.subsets(pods, in: view)
+    let (subsets, isTruncated) = Self.makeSubsets(pods, in: view)
     var endpoints = old.map { CoreV1.Endpoints($0) } ?? .empty
     endpoints.metadata.name = serviceKey.name
     endpoints.metadata.namespace = serviceKey.namespace
-    endpoints.metadata.labels = pods.labels([(Self.managerLabel, Self.manager)])
+    endpoints.metadata.labels = pods.endpointLabels([(Self.managerLabel, Self.manager)])
     endpoints.metadata.annotations[Self.overCapacityAnnotation] = isTruncated ? "truncated" : nil
     endpoints.subsets = subsets
     let json = endpoints.json
     if let old, old.isEquivalent(to: json) { return .nothing }
-    let intent = old.map { Intent.update(from: $0, to: json) } ?? .create(.endpoints, json)
-    return Plan([Step([intent], guards: [.exists(service)])])
+    let intent = old.map { WriteIntent.update(from: $0, to: json) } ?? .create(.endpoints, json)
+    return ReconcilePlan([Step([intent], guards: [.exists(service)])])
   }
 
-  private struct Addresses {
+  private struct AddressesByReadiness {
     var ready: [CoreV1.EndpointAddress] = []
     var unready: [CoreV1.EndpointAddress] = []
   }
 
   /// Returns the addresses grouped by their ports, in order.
-  private static func subsets(
+  private static func makeSubsets(
     _ pods: ServicePods, in view: ClusterView
   ) -> (subsets: [CoreV1.EndpointSubset], isCut: Bool) {
-    var groups: [EndpointPorts: Addresses] = [:]
+    var groups: [EndpointPorts: AddressesByReadiness] = [:]
     var count = 0
-    let all = pods.pods(in: view).filter { pods.publishesNotReady || !$0.meta.isBeingDeleted }
+    let all = pods.backingPods(in: view).filter { pods.publishesNotReady || !$0.meta.isBeingDeleted }
     for pod in all where count < addressesMax {
       guard let family = pods.families.first,
         let address = ServicePods.address(of: pod, family)
       else { continue }
       count += 1
       let isReady = pods.publishesNotReady || pod.pod?.isReady == true
-      let entry = Self.entry(pod, address, hostname: pods.hostname(of: pod))
-      let ports = EndpointPorts(pods.ports(on: pod))
+      let entry = Self.makeEndpointAddress(pod, address, hostname: pods.hostname(of: pod))
+      let ports = EndpointPorts(pods.resolvePorts(on: pod))
       if isReady {
-        groups[ports, default: Addresses()].ready.append(entry)
+        groups[ports, default: AddressesByReadiness()].ready.append(entry)
       } else {
-        groups[ports, default: Addresses()].unready.append(entry)
+        groups[ports, default: AddressesByReadiness()].unready.append(entry)
       }
     }
     let subsets = groups.sorted { $0.key < $1.key }.map { ports, group in
       CoreV1.EndpointSubset {
         $0.addresses = group.ready.sorted { $0.ip < $1.ip }
         $0.notReadyAddresses = group.unready.sorted { $0.ip < $1.ip }
-        $0.ports = ports.ports.map(port)
+        $0.ports = ports.ports.map(makeEndpointPort)
       }
     }
     return (subsets, all.count > addressesMax)
   }
 
-  private static func entry(_ pod: StoredObject, _ address: String, hostname: String?)
+  private static func makeEndpointAddress(_ pod: StoredObject, _ address: String, hostname: String?)
     -> CoreV1.EndpointAddress
   {
     CoreV1.EndpointAddress {
@@ -112,7 +112,7 @@ public struct EndpointsReconciler: Reconciler {
     }
   }
 
-  private static func port(_ port: EndpointPort) -> CoreV1.EndpointPort {
+  private static func makeEndpointPort(_ port: EndpointPort) -> CoreV1.EndpointPort {
     CoreV1.EndpointPort {
       ($0.name, $0.protocol, $0.port) = (port.name, port.transport, port.number)
       $0.appProtocol = port.appProtocol

@@ -35,17 +35,17 @@ struct ServicePods {
   var families: [String] { spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies }
 
   /// Returns the selected pods that have an IP address and are not terminal, sorted by name.
-  func pods(in view: ClusterView) -> [StoredObject] {
+  func backingPods(in view: ClusterView) -> [StoredObject] {
     view.objects(.pod, in: key.namespace, matching: selector).filter {
       $0.pod?.isTerminal == false && !Self.addresses(of: $0).isEmpty
     }
   }
 
   /// Returns the group of each pod by uid, if the Service has traffic weights.
-  func groups(in view: ClusterView) -> [String: String] {
+  func trafficGroupsByPodUID(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
-    return pods(in: view).reduce(into: [:]) { $0[$1.meta.uid] = $1.meta.labels[weights.label] }
+    return backingPods(in: view).reduce(into: [:]) { $0[$1.meta.uid] = $1.meta.labels[weights.label] }
   }
 
   static func addresses(of pod: StoredObject) -> [String] {
@@ -76,7 +76,7 @@ struct ServicePods {
 
   /// Resolves the Service's target ports on a pod. Named ports that the pod does not have are
   /// omitted (endpoint-slice-controller FindPort).
-  func ports(on pod: StoredObject) -> [EndpointPort] {
+  func resolvePorts(on pod: StoredObject) -> [EndpointPort] {
     var named: [[String]: Int64]?
     return spec.ports.compactMap { port in
       let transport = port.protocol.isEmpty ? "TCP" : port.protocol
@@ -108,7 +108,7 @@ struct ServicePods {
 
   /// Returns the labels for the Service's endpoint objects: the Service's labels, the headless
   /// label and `extra`.
-  func labels(_ extra: [(String, String)]) -> StringMap {
+  func endpointLabels(_ extra: [(String, String)]) -> StringMap {
     var labels = StringMap(service.meta.labels)
     labels[Self.headlessLabel] = isHeadless ? "" : nil
     for (name, value) in extra { labels[name] = value }
@@ -118,7 +118,7 @@ struct ServicePods {
   // MARK: - Watched changes
 
   /// Returns the Services whose endpoints a pod change can affect.
-  static func keys(
+  static func affectedServiceKeys(
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let pod = new ?? old, let namespace = pod.objectKey?.namespace else { return [] }
@@ -173,16 +173,16 @@ struct EndpointPorts: Hashable, Comparable {
   let ports: [EndpointPort]
 
   init(_ ports: [EndpointPort]) {
-    self.ports = ports.sorted { Self.rank($0) < Self.rank($1) }
+    self.ports = ports.sorted { Self.sortKey($0) < Self.sortKey($1) }
   }
 
-  private static func rank(_ port: EndpointPort) -> (String, String, Int64, String) {
+  private static func sortKey(_ port: EndpointPort) -> (String, String, Int64, String) {
     (port.name, port.transport, port.number, port.appProtocol ?? "")
   }
 
   static func < (left: EndpointPorts, right: EndpointPorts) -> Bool {
     for (one, other) in zip(left.ports, right.ports) where one != other {
-      return rank(one) < rank(other)
+      return sortKey(one) < sortKey(other)
     }
     return left.ports.count < right.ports.count
   }

@@ -7,12 +7,12 @@ import ReconcilerKit
 /// Packs the desired endpoints of one address family into slices with few writes: it fills slices
 /// that must change anyway, then one with spare capacity, and then creates new ones (KEP-752;
 /// k8s.io/endpointslice reconciler).
-struct SlicePacking {
+struct EndpointSlicePacker {
   /// kube-controller-manager's `--max-endpoints-per-slice`.
   static let endpointsMax = 100
 
   /// The Service or the Endpoints to which the slices belong.
-  struct Owner {
+  struct SliceOwner {
     let object: StoredObject
     let key: ObjectKey
     /// The labels that the slices inherit.
@@ -25,13 +25,13 @@ struct SlicePacking {
 
   typealias Endpoint = DiscoveryV1.Endpoint
 
-  private let owner: Owner
+  private let owner: SliceOwner
   private let family: String
   private let slices: [StoredObject]
   private let desired: [EndpointPorts: [Endpoint]]
 
   init(
-    _ owner: Owner, family: String, slices: [StoredObject],
+    _ owner: SliceOwner, family: String, slices: [StoredObject],
     desired: [EndpointPorts: [Endpoint]]
   ) {
     self.owner = owner
@@ -40,7 +40,7 @@ struct SlicePacking {
     self.desired = desired
   }
 
-  private struct Draft {
+  private struct SliceDraft {
     let old: StoredObject
     var endpoints: [Endpoint]
     /// Whether the endpoints change, not only the metadata.
@@ -48,7 +48,7 @@ struct SlicePacking {
   }
 
   /// Returns independent steps, each of which writes one slice.
-  func steps(random: inout PRNG) -> [Step] {
+  func sliceWriteSteps(random: inout PRNG) -> [Step] {
     var groups: [EndpointPorts: [StoredObject]] = [:]
     for slice in slices {
       groups[Self.ports(of: slice), default: []].append(slice)
@@ -62,8 +62,8 @@ struct SlicePacking {
     var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
     var needsPlaceholder = desired.isEmpty
     for ports in sets {
-      var drafts = self.drafts(groups[ports] ?? [], desired[ports] ?? [])
-      let added = fill(&drafts, with: desired[ports] ?? [])
+      var drafts = self.makeDrafts(groups[ports] ?? [], desired[ports] ?? [])
+      let added = addMissingEndpoints(&drafts, with: desired[ports] ?? [])
       for draft in drafts {
         let isPlaceholder = needsPlaceholder && draft.endpoints.isEmpty
         if draft.endpoints.isEmpty, !isPlaceholder {
@@ -71,7 +71,7 @@ struct SlicePacking {
           continue
         }
         needsPlaceholder = false
-        if let step = update(draft) { steps.append(step) }
+        if let step = updateStep(draft) { steps.append(step) }
       }
       unplaced += added.map { ($0, ports) }
       if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
@@ -79,7 +79,7 @@ struct SlicePacking {
     // Emptied slices are reused. Between a deletion and a creation, a Service that gains a port
     // would reject connections on all ports.
     for (endpoints, ports) in unplaced {
-      let refilling = emptied.popLast().map { refill($0, with: endpoints, ports) }
+      let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
     }
     return steps + emptied.map { Step([.delete($0, DeleteOptions())]) }
@@ -96,17 +96,17 @@ struct SlicePacking {
   }
 
   /// Returns each slice with only its still desired endpoints, in their updated form.
-  private func drafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [Draft] {
+  private func makeDrafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceDraft] {
     var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
       let current = DiscoveryV1.EndpointSlice(slice).endpoints
       let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
-      return Draft(old: slice, endpoints: retained, isChanged: retained != current)
+      return SliceDraft(old: slice, endpoints: retained, isChanged: retained != current)
     }
   }
 
   /// Adds the missing endpoints to the drafts, and returns the groups that need new slices.
-  private func fill(_ drafts: inout [Draft], with desired: [Endpoint]) -> [[Endpoint]] {
+  private func addMissingEndpoints(_ drafts: inout [SliceDraft], with desired: [Endpoint]) -> [[Endpoint]] {
     let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
     var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
     for index in drafts.indices where drafts[index].isChanged && !rest.isEmpty {
@@ -135,20 +135,20 @@ struct SlicePacking {
 
   // MARK: - Writes
 
-  private func update(_ draft: Draft) -> Step? {
+  private func updateStep(_ draft: SliceDraft) -> Step? {
     var slice = DiscoveryV1.EndpointSlice(draft.old)
     if draft.isChanged { slice.endpoints = draft.endpoints }
-    let json = withMetadata(slice)
+    let json = addingMetadata(slice)
     guard !draft.old.isEquivalent(to: json) else { return nil }
     return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
   }
 
-  private func refill(
+  private func replaceEndpointsStep(
     _ slice: StoredObject, with endpoints: [Endpoint], _ ports: EndpointPorts
   ) -> Step {
     var updated = DiscoveryV1.EndpointSlice(slice)
     (updated.endpoints, updated.ports) = (endpoints, ports.ports.map(\.view))
-    return Step([.update(from: slice, to: withMetadata(updated))], guards: [.exists(owner.object)])
+    return Step([.update(from: slice, to: addingMetadata(updated))], guards: [.exists(owner.object)])
   }
 
   private func createStep(
@@ -156,29 +156,29 @@ struct SlicePacking {
   ) -> Step {
     let base = "\(owner.key.name)-"
     var slice = DiscoveryV1.EndpointSlice.empty
-    slice.metadata.name = ObjectNames.generated(base, &random)
+    slice.metadata.name = ObjectNames.generateName(base, &random)
     slice.metadata.generateName = base
     slice.metadata.namespace = owner.key.namespace
     (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))
-    return Step([.create(.endpointSlice, withMetadata(slice))], guards: [.exists(owner.object)])
+    return Step([.create(.endpointSlice, addingMetadata(slice))], guards: [.exists(owner.object)])
   }
 
-  private func withMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
+  private func addingMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
     var slice = slice
     var labels = owner.labels
     labels[EndpointSliceReconciler.managerLabel] = owner.manager
     labels[EndpointSliceReconciler.serviceLabel] = owner.key.name
     let reference = OwnerReference.controller(owner.object, owner.key)
     if slice.metadata.ownerReferences.map(OwnerReference.init) != [reference] {
-      slice.json = slice.json.adding(owner: reference)
+      slice.json = slice.json.addingReference(owner: reference)
     }
     if slice.metadata.labels != labels { slice.metadata.labels = labels }
-    let groups = groups(in: slice)
+    let groups = trafficGroupsAnnotation(in: slice)
     slice.metadata.annotations[EndpointsRecord.groupsAnnotation] = groups
     return slice.json
   }
 
-  private func groups(in slice: DiscoveryV1.EndpointSlice) -> String? {
+  private func trafficGroupsAnnotation(in slice: DiscoveryV1.EndpointSlice) -> String? {
     guard !owner.groups.isEmpty else { return nil }
     return slice.endpoints.map { owner.groups[$0.targetRef?.uid ?? ""] ?? "" }.joined(
       separator: ",")

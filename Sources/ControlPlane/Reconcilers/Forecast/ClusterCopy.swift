@@ -9,7 +9,7 @@ import Schemas
 ///
 /// Only the keys that a write affects are reconciled, so the result shows the effects of that write
 /// alone.
-struct ClusterCopy {
+struct InMemoryCluster {
   struct WorkItem: Hashable {
     let reconciler: Int
     let key: WorkKey
@@ -27,7 +27,7 @@ struct ClusterCopy {
   /// Called after each transaction, with its revision and the reconciler that made it, if any.
   var onCommit: ((ObjectTransaction, Int64, String?) -> Void)?
   let registry: ObjectRegistry
-  private let reconcilers: [(reconciler: any Reconciler, collections: Set<Collection>)]
+  private let reconcilers: [(reconciler: any Reconciler, collections: Set<KeyCollection>)]
   private var indexes: [(any ViewIndex)?]
   private var queue = Deque<WorkItem>()
   private var queued: Set<WorkItem> = []
@@ -52,7 +52,7 @@ struct ClusterCopy {
   ) {
     (self.view, self.revision, self.registry) = (view, revision, registry)
     (now, random, lastRevision) = (context.now, context.random, revision + writesMax)
-    let controllers = ReconcilerTable.controllerManager().filter {
+    let controllers = ReconcilerTable.controllerManagerReconcilers().filter {
       Self.reconcilerNames.contains($0.name)
     }
     reconcilers = (controllers + [Scheduler(scheduling)]).map { ($0, Set($0.collections)) }
@@ -61,7 +61,7 @@ struct ClusterCopy {
 
   var isOverLimit: Bool { revision > lastRevision }
 
-  mutating func context() -> PlanContext {
+  mutating func makePlanContext() -> PlanContext {
     var context = PlanContext(now: now, random: random.fork())
     context.admission.cachedKinds = view.paramKinds
     return context
@@ -103,14 +103,14 @@ struct ClusterCopy {
 
   /// Creates or replaces an object as an API client does. Nil deletes it.
   mutating func write(_ object: JSONObject?, at key: ObjectKey) throws(Rejection) {
-    let intent: Intent
+    let intent: WriteIntent
     switch (view[key], object) {
     case (nil, nil): return
     case (nil, let new?): intent = .create(view.types[key.kind]?.storageKind ?? key.kind, new)
     case (let old?, let new?): intent = .update(from: old, to: new)
     case (let old?, nil): intent = .delete(old, DeleteOptions(propagation: .background))
     }
-    var context = context()
+    var context = makePlanContext()
     commit(try transaction(for: Step([intent]), by: registry, &context))
   }
 
@@ -119,7 +119,7 @@ struct ClusterCopy {
     for work in exchange(&rejected, with: []) { enqueue(work) }
     while !isOverLimit, let work = queue.popFirst() {
       queued.remove(work)
-      plan(work)
+      reconcileWorkItem(work)
     }
   }
 
@@ -136,9 +136,9 @@ struct ClusterCopy {
     if queued.insert(work).inserted { queue.append(work) }
   }
 
-  private mutating func plan(_ work: WorkItem) {
+  private mutating func reconcileWorkItem(_ work: WorkItem) {
     let reconciler = reconcilers[work.reconciler].reconciler
-    var (context, registry) = (context(), registry)
+    var (context, registry) = (makePlanContext(), registry)
     registry.writer = reconciler.eventSource
     context.manager = FieldManager(
       name: reconciler.fieldManager, operation: .update, apiVersion: "")

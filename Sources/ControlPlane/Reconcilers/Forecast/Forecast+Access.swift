@@ -4,31 +4,31 @@ public import ReconcilerKit
 public import Registry
 
 /// Forecasts for a user, which must not reveal objects that the user may not read.
-extension Forecast {
+extension ChangeForecast {
   /// Stands for the names of webhooks and policies.
   static let admissionKey = ObjectKey(.validatingWebhookConfiguration, name: "")
 
   /// Predicts the writes that the user may perform, and reports each other write as a problem.
   public init(
-    of writes: [Write], in view: ClusterView, at revision: Int64, settings: Settings,
+    of writes: [ProposedWrite], in view: ClusterView, at revision: Int64, settings: Settings,
     context: PlanContext, allows: (AccessAttributes) -> Bool
   ) {
-    var (allowed, forbidden) = ([Write](), [Finding]())
+    var (allowed, forbidden) = ([ProposedWrite](), [PredictedProblem]())
     for write in writes {
       let key = write.key
       // `get` comes first, because the other verb depends on whether the object exists.
-      let verb = ["get", Self.verb(of: write, exists: view[key] != nil)].first {
+      let verb = ["get", Self.authorizationVerb(of: write, exists: view[key] != nil)].first {
         !allows(AccessAttributes($0, key.kind, in: key.scope, name: $0 == "create" ? "" : key.name))
       }
       if let verb {
-        forbidden.append(Finding(key, "forbidden: you may not \(verb) \(key.kind.qualifiedPlural)"))
+        forbidden.append(PredictedProblem(key, "forbidden: you may not \(verb) \(key.kind.qualifiedPlural)"))
       } else {
         allowed.append(write)
       }
     }
     self.init(of: allowed, in: view, at: revision, settings: settings, context: context)
     let written = Set(allowed.map(\.key))
-    restrict { kind, key in
+    removeUnreadableResults { kind, key in
       kind == key.kind && written.contains(key)
         || allows(AccessAttributes("list", kind, in: key.namespace))
     }
@@ -36,12 +36,12 @@ extension Forecast {
   }
 
   /// Removes the results for objects that are not visible, and the factors that are not predicted.
-  public mutating func restrict(to isVisible: (ObjectKey) -> Bool) {
-    restrict { isVisible($1) }
+  public mutating func restrictResults(to isVisible: (ObjectKey) -> Bool) {
+    removeUnreadableResults { isVisible($1) }
     unknowns = [:]
   }
 
-  private static func verb(of write: Write, exists: Bool) -> String {
+  private static func authorizationVerb(of write: ProposedWrite, exists: Bool) -> String {
     switch write {
     case .set(_, nil): "delete"
     case .set: exists ? "update" : "create"
@@ -50,7 +50,7 @@ extension Forecast {
   }
 
   /// `mayRead` tells whether the user may read an object, or the pods in its namespace.
-  private mutating func restrict(_ mayRead: (Kind, ObjectKey) -> Bool) {
+  private mutating func removeUnreadableResults(_ mayRead: (Kind, ObjectKey) -> Bool) {
     func isHidden(_ key: ObjectKey?) -> Bool { key.map { !mayRead($0.kind, $0) } ?? false }
     workloads.removeAll { isHidden($0.key) || !mayRead(.pod, $0.key) }
     warnings.removeAll { isHidden($0.key) }

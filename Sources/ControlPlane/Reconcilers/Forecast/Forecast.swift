@@ -6,9 +6,9 @@ public import Registry
 import Schemas
 
 /// The predicted effects of writes, for `keelson plan` and the preview of `keelson undo`.
-public struct Forecast: Sendable {
-  public enum Write {
-    case apply(Manifest, by: ManifestApply)
+public struct ChangeForecast: Sendable {
+  public enum ProposedWrite {
+    case apply(Manifest, by: ManifestApplyPlanner)
     /// Creates or replaces an object. Nil deletes it.
     case set(ObjectKey, JSONObject?)
 
@@ -30,7 +30,7 @@ public struct Forecast: Sendable {
     public init(registry: ObjectRegistry) { self.registry = registry }
   }
 
-  public struct Change: Sendable {
+  public struct PredictedObjectChange: Sendable {
     public let key: ObjectKey
     /// Nil for an object that is created.
     public let old: JSONObject?
@@ -38,7 +38,7 @@ public struct Forecast: Sendable {
     public let new: JSONObject?
   }
 
-  public struct Finding: Sendable {
+  public struct PredictedProblem: Sendable {
     public let key: ObjectKey?
     public let text: String
 
@@ -47,12 +47,12 @@ public struct Forecast: Sendable {
     }
   }
 
-  public private(set) var changes: [Change] = []
+  public private(set) var changes: [PredictedObjectChange] = []
   public private(set) var unchangedCount = 0
   public internal(set) var workloads: [WorkloadForecast] = []
-  public internal(set) var warnings: [Finding] = []
+  public internal(set) var warnings: [PredictedProblem] = []
   /// Rejected writes, pods that cannot start, and Services that lose all endpoints.
-  public internal(set) var problems: [Finding] = []
+  public internal(set) var problems: [PredictedProblem] = []
   /// Descriptions of the factors that are not predicted, each with the object that it reveals.
   var unknowns: [String: ObjectKey?] = [:]
 
@@ -64,37 +64,37 @@ public struct Forecast: Sendable {
 
   /// `view` must have every API object except events, plus the allocations and the desired volumes.
   public init(
-    of writes: [Write], in view: ClusterView, at revision: Int64, settings: Settings,
+    of writes: [ProposedWrite], in view: ClusterView, at revision: Int64, settings: Settings,
     context: PlanContext
   ) {
-    var copy = ClusterCopy(
+    var copy = InMemoryCluster(
       of: view, at: revision, registry: settings.registry, scheduling: settings.scheduling,
       context: context, writesMax: settings.writesMax)
     copy.removeWebhooks()
     for next in writes {
       switch next {
-      case .apply(let manifest, let apply): write(manifest, by: apply, to: &copy, initial: view)
-      case .set(let key, let object): write(object, at: key, to: &copy, initial: view)
+      case .apply(let manifest, let apply): simulateApply(manifest, by: apply, to: &copy, initial: view)
+      case .set(let key, let object): simulateWrite(object, at: key, to: &copy, initial: view)
       }
       // Clients wait for a namespace's service account, and for a definition to be established.
       if [.namespace, .customResourceDefinition, .resourceQuota].contains(changes.last?.key.kind) {
         copy.runUntilIdle()
       }
     }
-    let check = StartCheck(isValidImage: settings.isValidImage)
-    run(&copy, from: view, check)
-    workloads = WorkloadForecast.all(from: view, to: copy.view, check: check)
+    let check = PodStartCheck(isValidImage: settings.isValidImage)
+    simulateUntilStable(&copy, from: view, check)
+    workloads = WorkloadForecast.makeForecasts(from: view, to: copy.view, check: check)
     findPodProblems(in: copy, from: view, check)
     for claim in view.objects(.persistentVolumeClaim)
     where !claim.meta.isBeingDeleted
       && copy.view.object(uid: claim.meta.uid)?.meta.isBeingDeleted != false
     {
-      warnings.append(Finding(claim.objectKey, "is deleted"))
+      warnings.append(PredictedProblem(claim.objectKey, "is deleted"))
     }
     if copy.isOverLimit {
-      problems.append(Finding(nil, "the plan is incomplete, because too many pods change"))
+      problems.append(PredictedProblem(nil, "the plan is incomplete, because too many pods change"))
     }
-    unknowns = unknowns(in: copy)
+    unknowns = unpredictedFactors(in: copy)
   }
 
   /// The effects of the changes, as `-o json` prints them.
@@ -113,16 +113,16 @@ public struct Forecast: Sendable {
   }
 
   private mutating func findPodProblems(
-    in copy: ClusterCopy, from initial: ClusterView, _ check: StartCheck
+    in copy: InMemoryCluster, from initial: ClusterView, _ check: PodStartCheck
   ) {
-    var found: [Finding] = []
+    var found: [PredictedProblem] = []
     for case (.key(let key), let rejection) in copy.rejections.map({ ($0.key.key, $0.value) }) {
-      guard let owner = copy.view[key].flatMap(copy.view.workload) else { continue }
-      found.append(Finding(owner, rejection.message))
+      guard let owner = copy.view[key].flatMap(copy.view.topLevelOwnerKey) else { continue }
+      found.append(PredictedProblem(owner, rejection.message))
     }
     for workload in workloads {
       found += workload.pending.map { reason, count in
-        Finding(
+        PredictedProblem(
           workload.key, "\(count == 1 ? "1 pod stays" : "\(count) pods stay") Pending: \(reason)")
       }
     }
@@ -132,55 +132,55 @@ public struct Forecast: Sendable {
       for kind in [Kind.deployment, .statefulSet, .daemonSet, .cronJob] {
         for new in copy.view.objects(kind, in: namespace)
         where !new.meta.isBeingDeleted && !reported.contains(new.objectKey) {
-          guard let old = initial[new.key], let reason = check.problem(for: new, in: copy.view),
-            reason != check.problem(for: old, in: initial)
+          guard let old = initial[new.key], let reason = check.startFailureReason(for: new, in: copy.view),
+            reason != check.startFailureReason(for: old, in: initial)
           else { continue }
-          found.append(Finding(new.objectKey, "its next pod cannot start: \(reason)"))
+          found.append(PredictedProblem(new.objectKey, "its next pod cannot start: \(reason)"))
         }
       }
     }
     problems += found.sorted { $0.text < $1.text }
   }
 
-  private mutating func write(
-    _ object: JSONObject?, at key: ObjectKey, to copy: inout ClusterCopy, initial: ClusterView
+  private mutating func simulateWrite(
+    _ object: JSONObject?, at key: ObjectKey, to copy: inout InMemoryCluster, initial: ClusterView
   ) {
     do throws(Rejection) {
       guard object != nil || initial[key] != nil else { throw .notFound(key.kind, name: key.name) }
       if !Self.webhookKinds.contains(key.kind) { try copy.write(object, at: key) }
-      changes.append(Change(key: key, old: initial[key]?.json, new: object))
+      changes.append(PredictedObjectChange(key: key, old: initial[key]?.json, new: object))
     } catch {
-      problems.append(Finding(key, error.message))
+      problems.append(PredictedProblem(key, error.message))
     }
   }
 
-  private mutating func write(
-    _ manifest: Manifest, by apply: ManifestApply, to copy: inout ClusterCopy, initial: ClusterView
+  private mutating func simulateApply(
+    _ manifest: Manifest, by apply: ManifestApplyPlanner, to copy: inout InMemoryCluster, initial: ClusterView
   ) {
-    var context = copy.context()
+    var context = copy.makePlanContext()
     let isWebhook = Self.webhookKinds.contains(manifest.kind)
     do {
       let old = (isWebhook ? initial : copy.view)[manifest.key]?.json
-      let change = try apply.change(
+      let change = try apply.computeWrite(
         for: manifest, in: isWebhook ? initial : copy.view, context: &context)
       if change.delegated != nil {
         copy.skippedAdmission.insert("the admission policies for \(manifest.key.reference)")
       }
-      warnings += change.transaction.warnings.map { Finding(nil, $0) }
+      warnings += change.transaction.warnings.map { PredictedProblem(nil, $0) }
       guard let new = change.transaction.writtenObjects.first(where: { $0.key == manifest.key })
       else {
         return unchangedCount += 1
       }
-      changes.append(Change(key: manifest.key, old: old, new: new.json))
+      changes.append(PredictedObjectChange(key: manifest.key, old: old, new: new.json))
       if !isWebhook { copy.commit(change.transaction) }
     } catch {
-      problems += error.problems(of: manifest).map { Finding(nil, $0.description) }
+      problems += error.problems(of: manifest).map { PredictedProblem(nil, $0.description) }
     }
   }
 
   /// Alternates between the control plane and the nodes, until no more pods change.
-  private mutating func run(
-    _ copy: inout ClusterCopy, from initial: ClusterView, _ check: StartCheck
+  private mutating func simulateUntilStable(
+    _ copy: inout InMemoryCluster, from initial: ClusterView, _ check: PodStartCheck
   ) {
     var nodes = SimulatedNodeAgents(initial: initial, check: check)
     var interrupted: Set<ObjectKey> = []
@@ -195,52 +195,52 @@ public struct Forecast: Sendable {
       copy.runUntilIdle()
       let written = exchange(&copy.writtenKeys, with: [])
       for key in written where key.collection == .objects(.endpointSlice) {
-        guard let service = (copy.view[key] ?? initial[key]).flatMap(copy.view.workload),
+        guard let service = (copy.view[key] ?? initial[key]).flatMap(copy.view.topLevelOwnerKey),
           !copy.view.hasReadyEndpoint(service), initial.hasReadyEndpoint(service)
         else { continue }
         interrupted.insert(service)
       }
       let revision = copy.revision
-      nodes.respond(on: written, in: &copy)
+      nodes.simulateResponses(on: written, in: &copy)
       if copy.revision > revision { limit = copy.now.adding(seconds: idleSeconds) }
       guard !written.isEmpty || copy.fireTimers(by: limit) else { break }
     }
     for service in interrupted.sorted(by: { ($0.namespace, $0.name) < ($1.namespace, $1.name) })
     where copy.view[service].flatMap(ServicePods.init) != nil {
       if copy.view.hasReadyEndpoint(service) {
-        warnings.append(Finding(service, "has no endpoints until new pods are ready"))
+        warnings.append(PredictedProblem(service, "has no endpoints until new pods are ready"))
       } else {
-        problems.append(Finding(service, "loses all of its endpoints"))
+        problems.append(PredictedProblem(service, "loses all of its endpoints"))
       }
     }
   }
 
-  private func unknowns(in copy: ClusterCopy) -> [String: ObjectKey?] {
+  private func unpredictedFactors(in copy: InMemoryCluster) -> [String: ObjectKey?] {
     var unknowns: [String: ObjectKey?] = [:]
     guard !changes.isEmpty else { return unknowns }
-    func add(_ text: String, about key: ObjectKey? = nil) { unknowns[text] = .some(key) }
-    for rule in copy.skippedAdmission { add("the decisions of \(rule)", about: Self.admissionKey) }
+    func addUnpredictedFactor(_ text: String, about key: ObjectKey? = nil) { unknowns[text] = .some(key) }
+    for rule in copy.skippedAdmission { addUnpredictedFactor("the decisions of \(rule)", about: Self.admissionKey) }
     for workload in workloads where workload.startedCount > 0 {
-      add("whether new containers start and pass their probes; the plan assumes that they do")
+      addUnpredictedFactor("whether new containers start and pass their probes; the plan assumes that they do")
       let scalers = copy.view.objects(.horizontalPodAutoscaler, in: workload.key.namespace)
       if scalers.contains(where: {
         $0.json["spec"]?["scaleTargetRef"]?["name"]?.string == workload.key.name
       }) {
-        add(
+        addUnpredictedFactor(
           "how the autoscaler changes the replicas of \(workload.key.reference)",
           about: ObjectKey(.horizontalPodAutoscaler, namespace: workload.key.namespace, name: ""))
       }
     }
     for workload in workloads where workload.dependsOnOthers && !copy.isOverLimit {
-      add(
+      addUnpredictedFactor(
         "the outside scheduler or volume provisioner that \(workload.key.reference) waits for",
         about: workload.key)
     }
-    for text in changes.compactMap(Self.unknown(about:)) { add(text) }
+    for text in changes.compactMap(Self.unpredictedFactor(about:)) { addUnpredictedFactor(text) }
     return unknowns
   }
 
-  private static func unknown(about change: Change) -> String? {
+  private static func unpredictedFactor(about change: PredictedObjectChange) -> String? {
     let (name, meta) = (change.key.reference, ObjectMeta(of: change.new ?? JSONObject()))
     if change.key.kind.isCustom { return "what an operator does with \(name)" }
     if change.new == nil, ![.networkPolicy, .ingress].contains(change.key.kind) { return nil }

@@ -9,16 +9,16 @@ import Registry
 struct SimulatedNodeAgents {
   /// The state before the forecast. The readiness of its pods does not change.
   let initial: ClusterView
-  private let check: StartCheck
+  private let check: PodStartCheck
   private var addressCount: UInt32 = 0
 
-  init(initial: ClusterView, check: StartCheck) { (self.initial, self.check) = (initial, check) }
+  init(initial: ClusterView, check: PodStartCheck) { (self.initial, self.check) = (initial, check) }
 
-  mutating func respond(on keys: Set<StoreKey>, in copy: inout ClusterCopy) {
+  mutating func simulateResponses(on keys: Set<StoreKey>, in copy: inout InMemoryCluster) {
     let objects = keys.compactMap { copy.view[$0] }.sorted { $0.keyBytes < $1.keyBytes }
     for object in objects {
-      guard let intent = intent(for: object, in: copy.view, now: copy.now) else { continue }
-      var context = copy.context()
+      guard let intent = responseIntent(for: object, in: copy.view, now: copy.now) else { continue }
+      var context = copy.makePlanContext()
       context.admission.isExempt = true
       let step = Step([intent])
       guard
@@ -29,20 +29,20 @@ struct SimulatedNodeAgents {
     }
   }
 
-  private mutating func intent(for object: StoredObject, in view: ClusterView, now: WallTime)
-    -> Intent?
+  private mutating func responseIntent(for object: StoredObject, in view: ClusterView, now: WallTime)
+    -> WriteIntent?
   {
     if case .desiredVolume(let node, let name) = object.key {
       let isDeleted = DesiredVolumeState(object.json)?.deletesData == true
       let outcome: VolumeOutcome = isDeleted ? .deleted : .ready(path: "/\(name)")
       let key = StoreKey.actualVolume(node: node, name: name)
-      return .put(key, outcome.report(forRevision: object.modRevision), from: view[key])
+      return .put(key, outcome.makeReport(forRevision: object.modRevision), from: view[key])
     }
     guard let info = object.pod, view[ObjectKey(.node, name: info.node)]?.node?.isReady == true
     else { return nil }
     if object.meta.isBeingDeleted { return .delete(object, DeleteOptions(gracePeriodSeconds: 0)) }
     guard info.phase == .pending, initial.object(uid: object.meta.uid)?.pod?.node.isEmpty != false,
-      check.problem(for: object, in: view) == nil
+      check.startFailureReason(for: object, in: view) == nil
     else { return nil }
     addressCount += 1
     let address = "\(IPv4Address(bits: 0x0A00_0000 + addressCount))"

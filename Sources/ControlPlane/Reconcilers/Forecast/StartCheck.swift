@@ -4,17 +4,17 @@ import Objects
 import ReconcilerKit
 
 /// Finds the reasons why every node would fail to start a pod.
-struct StartCheck {
+struct PodStartCheck {
   let isValidImage: (String) -> Bool
 
   /// Returns the first reason for a pod, or for the pod template of a workload.
-  func problem(for object: StoredObject, in view: ClusterView) -> String? {
+  func startFailureReason(for object: StoredObject, in view: ClusterView) -> String? {
     let json = JSONValue.object(object.json)
     let pod = (json["spec"]?["jobTemplate"] ?? json)["spec"]?["template"] ?? json
     let spec = CoreV1.PodTemplateSpec(value: pod).spec
     for container in spec.allContainers {
       guard isValidImage(container.image) else {
-        return "the image name \(GoText.quoted(container.image)) is invalid"
+        return "the image name \(GoStringFormatting.quoted(container.image)) is invalid"
       }
       let (own, shared) = (container.securityContext, spec.securityContext)
       if own?.runAsNonRoot ?? shared?.runAsNonRoot == true, own?.runAsUser ?? shared?.runAsUser == 0
@@ -22,16 +22,16 @@ struct StartCheck {
         return "container \(container.name) has runAsNonRoot and runAsUser 0"
       }
     }
-    return missingConfiguration(of: spec, in: object.meta.namespace, view)
+    return missingConfigurationMessage(of: spec, in: object.meta.namespace, view)
   }
 
   /// Returns the first ConfigMap, Secret or key without which a pod cannot start.
-  private func missingConfiguration(
+  private func missingConfigurationMessage(
     of spec: CoreV1.PodSpec, in namespace: String, _ view: ClusterView
   ) -> String? {
-    func missing(_ kind: Kind, _ reference: JSONValue?) -> String? {
+    func missingReferenceMessage(_ kind: Kind, _ reference: JSONValue?) -> String? {
       guard let name = (reference?["name"] ?? reference?["secretName"])?.string,
-        reference?["optional"] != true, name != PodSources.rootCertificates
+        reference?["optional"] != true, name != PodConfigSources.rootCertificates
       else { return nil }
       guard let source = view[ObjectKey(kind, namespace: namespace, name: name)]?.json
       else {
@@ -49,8 +49,8 @@ struct StartCheck {
     }
     for source in sources {
       for suffix in ["", "Ref", "KeyRef"] {
-        if let reason = missing(.configMap, source["configMap" + suffix]) { return reason }
-        if let reason = missing(.secret, source["secret" + suffix]) { return reason }
+        if let reason = missingReferenceMessage(.configMap, source["configMap" + suffix]) { return reason }
+        if let reason = missingReferenceMessage(.secret, source["secret" + suffix]) { return reason }
       }
     }
     return nil

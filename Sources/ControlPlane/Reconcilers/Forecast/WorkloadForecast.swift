@@ -15,17 +15,17 @@ public struct WorkloadForecast: Sendable {
   /// Whether a Pending pod waits for a program that the forecast does not run.
   private(set) var dependsOnOthers = false
 
-  static func all(from initial: ClusterView, to final: ClusterView, check: StartCheck)
+  static func makeForecasts(from initial: ClusterView, to final: ClusterView, check: PodStartCheck)
     -> [WorkloadForecast]
   {
     var workloads: [ObjectKey: WorkloadForecast] = [:]
-    func update(_ pod: StoredObject, in view: ClusterView, _ body: (inout Self) -> Void) {
-      if let key = view.workload(of: pod) { body(&workloads[key, default: Self(key: key)]) }
+    func updateWorkloadForecast(_ pod: StoredObject, in view: ClusterView, _ body: (inout Self) -> Void) {
+      if let key = view.topLevelOwnerKey(of: pod) { body(&workloads[key, default: Self(key: key)]) }
     }
     for pod in initial.objects(.pod) where !pod.meta.isBeingDeleted && final[pod.key] !== pod {
       let after = final.object(uid: pod.meta.uid).flatMap { $0.meta.isBeingDeleted ? nil : $0 }
       guard after.map(images) != images(of: pod) else { continue }
-      update(pod, in: initial) {
+      updateWorkloadForecast(pod, in: initial) {
         $0.stopped.append(pod.meta.name)
         if after != nil { $0.startedCount += 1 }
       }
@@ -33,9 +33,9 @@ public struct WorkloadForecast: Sendable {
     for pod in final.objects(.pod) where !pod.meta.isBeingDeleted && initial[pod.key] !== pod {
       let before = initial.object(uid: pod.meta.uid)?.pod?.phase
       if pod.pod?.phase == .running, before ?? .pending == .pending {
-        update(pod, in: final) { $0.startedCount += 1 }
+        updateWorkloadForecast(pod, in: final) { $0.startedCount += 1 }
       } else if before == nil {
-        update(pod, in: final) { $0.addPending(pod, in: final, check) }
+        updateWorkloadForecast(pod, in: final) { $0.addPendingPod(pod, in: final, check) }
       }
     }
     return workloads.values.sorted { StoreKey.object($0.key).bytes < StoreKey.object($1.key).bytes }
@@ -45,15 +45,15 @@ public struct WorkloadForecast: Sendable {
     CoreV1.Pod(pod).spec.containers.map(\.image)
   }
 
-  private mutating func addPending(_ pod: StoredObject, in view: ClusterView, _ check: StartCheck) {
+  private mutating func addPendingPod(_ pod: StoredObject, in view: ClusterView, _ check: PodStartCheck) {
     let node = pod.pod?.node ?? ""
     guard node.isEmpty else {
-      let reason = check.problem(for: pod, in: view) ?? "node \(node) is not ready"
+      let reason = check.startFailureReason(for: pod, in: view) ?? "node \(node) is not ready"
       return pending[reason, default: 0] += 1
     }
     let claims = pod.claimKeys.compactMap { VolumeClaim(view[$0]) }.filter { !$0.wasBound }
     let isProvisioned = claims.contains {
-      $0.meta.annotations[PendingClaim.provisionerAnnotation] != nil && !$0.isLocal(in: view)
+      $0.meta.annotations[PendingClaimPlanner.provisionerAnnotation] != nil && !$0.isLocal(in: view)
     }
     let reason = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.message
     guard !isProvisioned, reason != nil || !claims.isEmpty else { return dependsOnOthers = true }
@@ -63,7 +63,7 @@ public struct WorkloadForecast: Sendable {
 
 extension ClusterView {
   /// Returns the object's topmost controller, or the object itself.
-  func workload(of object: StoredObject) -> ObjectKey? {
+  func topLevelOwnerKey(of object: StoredObject) -> ObjectKey? {
     // Owners can form a cycle.
     Array(
       sequence(first: object) { $0.meta.controller.flatMap { self.object(uid: $0.uid) } }.prefix(8)

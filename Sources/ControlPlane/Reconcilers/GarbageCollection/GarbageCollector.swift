@@ -17,7 +17,7 @@ import Schemas
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
   public let electsLeader = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// The maximum number of dependents that one plan of their owner updates.
   static let dependentsPerPlanMax = 500
@@ -29,7 +29,7 @@ public struct GarbageCollector: Reconciler {
 
   /// Collects objects of these kinds, except events, which have no owners.
   public init(kinds: [Kind] = Kind.all) {
-    collections = .of(kinds.filter { $0 != .event })
+    collections = .collections(kinds.filter { $0 != .event })
   }
 
   // MARK: - Watched changes
@@ -89,57 +89,57 @@ public struct GarbageCollector: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let key) = key, let object = view[key], let objectKey = object.objectKey,
       objectKey.kind != .event, !object.meta.uid.isEmpty
     else { return .nothing }
     if object.meta.isBeingDeleted {
       if object.meta.finalizers.contains(Self.orphanFinalizer) {
-        return Self.orphanDependents(object, in: view)
+        return Self.planOrphaningDependents(object, in: view)
       }
       if object.meta.finalizers.contains(Self.foregroundFinalizer) {
         return Self.finishForegroundDeletion(object, in: view)
       }
       return .nothing
     }
-    return Ownership(of: object, objectKey, in: view).plan
+    return OwnerClassification(of: object, objectKey, in: view).plan
   }
 
   /// Removes the owner's references from its dependents, and then the owner's finalizer.
-  private static func orphanDependents(_ owner: StoredObject, in view: ClusterView) -> Plan {
+  private static func planOrphaningDependents(_ owner: StoredObject, in view: ClusterView) -> ReconcilePlan {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
       let steps = dependents.prefix(dependentsPerPlanMax).map { dependent in
-        Step([.update(from: dependent, to: dependent.json.without(owner: owner.meta.uid))])
+        Step([.update(from: dependent, to: dependent.json.removingReference(owner: owner.meta.uid))])
       }
-      return Plan(steps, order: .independent)
+      return ReconcilePlan(steps, order: .independent)
     }
-    return removeFinalizer(orphanFinalizer, from: owner, in: view)
+    return planFinalizerRemoval(orphanFinalizer, from: owner, in: view)
   }
 
   /// Removes the foreground finalizer once no dependent blocks the owner. The dependents are
   /// deleted under their own keys.
-  private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView) -> Plan
+  private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView) -> ReconcilePlan
   {
     let uid = owner.meta.uid
     let isBlocked = view.dependents(of: uid).contains { dependent in
       dependent.key != owner.key
         && dependent.meta.owners.contains { $0.uid == uid && $0.blocksOwnerDeletion }
     }
-    return isBlocked ? .nothing : removeFinalizer(foregroundFinalizer, from: owner, in: view)
+    return isBlocked ? .nothing : planFinalizerRemoval(foregroundFinalizer, from: owner, in: view)
   }
 
   /// Removes a finalizer once the view has reached the owner's deletion. Before that, a recently
   /// created dependent may be missing from the view.
-  private static func removeFinalizer(
+  private static func planFinalizerRemoval(
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard view.syncedRevision >= owner.modRevision else { return .waiting(for: owner.modRevision) }
     // An unreadable object may be a dependent.
     let namespace = owner.meta.namespace.isEmpty ? nil : owner.meta.namespace
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    return Plan([Step([.removingFinalizer(owner, named: finalizer)])])
+    return ReconcilePlan([Step([.removingFinalizer(owner, named: finalizer)])])
   }
 }

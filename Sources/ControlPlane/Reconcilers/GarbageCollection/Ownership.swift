@@ -5,7 +5,7 @@ import Schemas
 
 /// Classifies an object's owners, and decides whether to delete or update the object
 /// (garbagecollector.attemptToDeleteItem).
-struct Ownership {
+struct OwnerClassification {
   private let object: StoredObject
   private let view: ClusterView
   /// Owners that keep the object alive: they exist, or their kind is unknown.
@@ -49,14 +49,14 @@ struct Ownership {
     dangling.append((reference, proof))
   }
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     if dangling.isEmpty && waiting.isEmpty { return .nothing }
     // Only as many as one transaction can verify. Later plans handle the rest.
     let verified = dangling.prefix(GarbageCollector.deletedOwnersMax)
     if !live.isEmpty || verified.count < dangling.count {
       let removedUIDs = verified.map(\.reference.uid) + (live.isEmpty ? [] : waiting.map(\.uid))
-      let rest = removedUIDs.reduce(object.json) { $0.without(owner: $1) }
-      return Plan([Step([.update(from: object, to: rest)], guards: verified.map(\.proof))])
+      let rest = removedUIDs.reduce(object.json) { $0.removingReference(owner: $1) }
+      return ReconcilePlan([Step([.update(from: object, to: rest)], guards: verified.map(\.proof))])
     }
     let dependents = view.dependents(of: object.meta.uid)
     if !waiting.isEmpty, !dependents.isEmpty {
@@ -75,7 +75,7 @@ struct Ownership {
       ? .foreground : .background
   }
 
-  private func deletionPlan(_ propagation: DeleteOptions.Propagation) -> Plan {
+  private func deletionPlan(_ propagation: DeleteOptions.Propagation) -> ReconcilePlan {
     var event: PlannedEvent?
     if hasOwnerInOtherNamespace, let reference = dangling.first?.reference {
       let namespace = object.meta.namespace
@@ -85,18 +85,18 @@ struct Ownership {
           + "name: \(reference.name), uid: \(reference.uid)] does not exist in namespace "
           + "\"\(namespace)\"")
     }
-    return Plan([
+    return ReconcilePlan([
       Step(
         [.delete(object, DeleteOptions(propagation: propagation))], guards: dangling.map(\.proof),
         event: event)
     ])
   }
 
-  private func unblockOwnersPlan() -> Plan {
+  private func unblockOwnersPlan() -> ReconcilePlan {
     var updated = AnyKind.Object(object)
     var owners = updated.metadata.ownerReferences
     for index in owners.indices { owners[index].blockOwnerDeletion = false }
     updated.metadata.ownerReferences = owners
-    return Plan([Step([.update(from: object, to: updated.json)])])
+    return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
   }
 }

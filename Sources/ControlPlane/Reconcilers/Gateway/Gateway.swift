@@ -12,7 +12,7 @@ struct Gateway {
   /// The reason why the whole Gateway is not accepted.
   private(set) var problem: GatewayProblem?
 
-  static func problem(withParametersOf spec: JSONValue?) -> GatewayProblem? {
+  static func parametersProblem(withParametersOf spec: JSONValue?) -> GatewayProblem? {
     spec?["parametersRef"].map { _ in
       GatewayProblem("InvalidParameters", "parametersRef is not supported")
     }
@@ -20,15 +20,15 @@ struct Gateway {
 
   init?(_ key: ObjectKey, reservations: HostReservations, in view: ClusterView) {
     guard let object = view[key], let spec = object.json["spec"],
-      let gatewayClass = GatewayAPI.ownClass(of: object, in: view)
+      let gatewayClass = GatewayAPI.keelsonGatewayClass(of: object, in: view)
     else { return nil }
     (self.object, self.gatewayClass) = (object, gatewayClass)
     listeners = (spec["listeners"]?.array ?? []).prefix(64).map {
       GatewayListener($0, namespace: key.namespace, reservations: reservations, in: view)
     }
     problem =
-      Self.problem(withParametersOf: gatewayClass.json["spec"])
-      ?? Self.problem(withParametersOf: spec["infrastructure"])
+      Self.parametersProblem(withParametersOf: gatewayClass.json["spec"])
+      ?? Self.parametersProblem(withParametersOf: spec["infrastructure"])
     if spec["addresses"]?[0] != nil {
       problem = GatewayProblem(
         "UnsupportedAddress", "remove spec.addresses; a Gateway uses the nodes' addresses")
@@ -37,13 +37,13 @@ struct Gateway {
     }
     let all = listeners
     for index in all.indices {
-      for other in all.indices where other != index { listeners[index].compare(with: all[other]) }
+      for other in all.indices where other != index { listeners[index].recordConflict(with: all[other]) }
       listeners[index].rejection = all[index].rejection ?? problem
     }
   }
 
   /// Returns the listeners that a route attaches to through one of its `parentRefs`.
-  func listeners(for route: StoredObject, parent: JSONValue, in view: ClusterView)
+  func attachedListeners(for route: StoredObject, parent: JSONValue, in view: ClusterView)
     throws(GatewayProblem) -> [GatewayListener]
   {
     let named = listeners.filter {
@@ -58,7 +58,7 @@ struct Gateway {
       throw GatewayProblem(
         "NotAllowedByListeners", "the listeners' allowedRoutes exclude this namespace or kind")
     }
-    let matching = allowing.filter { !$0.hosts(of: route).isEmpty }
+    let matching = allowing.filter { !$0.matchingHostnames(of: route).isEmpty }
     guard !matching.isEmpty else {
       throw GatewayProblem(
         "NoMatchingListenerHostname", "no listener matches the hostnames of the route")

@@ -41,14 +41,14 @@ struct GatewayListener {
       unresolved = GatewayProblem("InvalidRouteKinds", "only HTTPRoute and GRPCRoute are supported")
     }
     guard endpoint.usesTLS else { return }
-    do { try check(tls: json["tls"], reservations) } catch { rejection = error }
-    do { certificate = try certificate(json["tls"]?["certificateRefs"]?[0], in: view) } catch {
+    do { try validate(tls: json["tls"], reservations) } catch { rejection = error }
+    do { certificate = try resolveCertificate(json["tls"]?["certificateRefs"]?[0], in: view) } catch {
       unresolved = error
     }
   }
 
-  private func check(tls: JSONValue?, _ reservations: HostReservations) throws(GatewayProblem) {
-    try GatewayProblem.check(tls, "tls", hasOnly: ["mode", "certificateRefs"])
+  private func validate(tls: JSONValue?, _ reservations: HostReservations) throws(GatewayProblem) {
+    try GatewayProblem.validateFields(tls, "tls", hasOnly: ["mode", "certificateRefs"])
     guard tls?["mode"] != "Passthrough" else { throw .unsupported("TLS passthrough") }
     guard tls?["certificateRefs"]?.array?.count ?? 0 < 2 else {
       throw .unsupported("more than one certificate in a listener")
@@ -58,13 +58,13 @@ struct GatewayListener {
     }
   }
 
-  private func certificate(_ reference: JSONValue?, in view: ClusterView) throws(GatewayProblem)
+  private func resolveCertificate(_ reference: JSONValue?, in view: ClusterView) throws(GatewayProblem)
     -> IngressRecord.Certificate
   {
-    guard let reference, let key = GatewayAPI.key(reference, of: .secret, from: namespace) else {
+    guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace) else {
       throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret")
     }
-    guard GatewayAPI.isPermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {
+    guard GatewayAPI.isReferencePermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {
       throw .notPermitted(key)
     }
     do { return try IngressSecret(key, in: view).certificate(for: [host]) } catch {
@@ -72,7 +72,7 @@ struct GatewayListener {
     }
   }
 
-  mutating func compare(with other: GatewayListener) {
+  mutating func recordConflict(with other: GatewayListener) {
     guard other.port == port, other.endpoint != nil else { return }
     if other.endpoint != endpoint || other.host == host {
       let reason = other.endpoint == endpoint ? "HostnameConflict" : "ProtocolConflict"
@@ -116,9 +116,9 @@ struct GatewayListener {
   }
 
   /// Returns the intersection of the listener's hostname with each hostname of a route.
-  func hosts(of route: StoredObject) -> [String] {
+  func matchingHostnames(of route: StoredObject) -> [String] {
     let names = (route.json["spec"]?["hostnames"]?.array ?? []).compactMap(\.string)
-    return (names.isEmpty ? [""] : names).filter(IngressRoute.isHost).compactMap { name in
+    return (names.isEmpty ? [""] : names).filter(IngressRoute.isValidHost).compactMap { name in
       if HostScope.patterns(matching: name).contains(host) { return name }
       return HostScope.patterns(matching: host).contains(name) ? host : nil
     }

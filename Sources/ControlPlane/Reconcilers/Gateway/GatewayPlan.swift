@@ -21,27 +21,27 @@ struct GatewayPlan {
       valid.compactMap(\.endpoint), valid.compactMap(\.certificate)
     )
     if record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern) {
-      record.policy.scope = HostReservations(in: view).scope(of: [key.namespace])
+      record.policy.scope = HostReservations(in: view).allowedHostScope(of: [key.namespace])
     }
-    if let thumbprint = ACMENames.thumbprint(for: gateway.object, in: view) {
+    if let thumbprint = ACMENames.accountThumbprint(for: gateway.object, in: view) {
       record.routes = listeners.filter {
         $0.endpoint?.usesTLS == true && $0.rejection == nil && !HostScope.isPattern($0.host)
       }
       .map { IngressRoute(challengesFor: $0.host, thumbprint: thumbprint) }
     }
-    if record.json.bytes.count > NodeRecords.bytesMax {
+    if record.json.bytes.count > NodeIngressRecords.bytesMax {
       problem = GatewayProblem("Invalid", "the certificates exceed 512 KiB; split the Gateway")
     }
     nodes = ServingNodes(
-      record, named: NodeRecords.name(of: key), of: gateway.gatewayClass, in: view)
-    steps = NodeRecords.steps(problem == nil ? nodes.records : [:], of: key, in: view)
+      record, named: NodeIngressRecords.recordName(of: key), of: gateway.gatewayClass, in: view)
+    steps = NodeIngressRecords.syncSteps(problem == nil ? nodes.records : [:], of: key, in: view)
     for fault in nodes.faults {
       for index in listeners.indices { listeners[index].applyNodeFault(fault) }
     }
     for route in view.members(of: .ingresses(referencing: key)) {
       let attached = (route.json["spec"]?["parentRefs"]?.array ?? [])
-        .filter { GatewayAPI.key($0, of: GatewayAPI.gateway, from: route.meta.namespace) == key }
-        .flatMap { (try? gateway.listeners(for: route, parent: $0, in: view)) ?? [] }
+        .filter { GatewayAPI.referencedKey($0, of: GatewayAPI.gateway, from: route.meta.namespace) == key }
+        .flatMap { (try? gateway.attachedListeners(for: route, parent: $0, in: view)) ?? [] }
       for name in Set(attached.map(\.name)) { attachedRoutes[name, default: 0] += 1 }
     }
   }
@@ -53,7 +53,7 @@ struct GatewayPlan {
       "Pending", nodes.faults.first?.message ?? "waiting for the nodes to load the listeners")
   }
 
-  func status(at now: WallTime) -> JSONValue {
+  func gatewayStatus(at now: WallTime) -> JSONValue {
     let previous = gateway.object.json["status"]
     var accepted = Condition("Accepted", unless: problem)
     var programmed = Condition("Programmed", unless: pending)
@@ -71,7 +71,7 @@ struct GatewayPlan {
     return [
       "addresses": .array(
         nodes.addresses.prefix(16).map { ["type": "IPAddress", "value": .string($0)] }),
-      "conditions": [accepted, programmed].json(replacing: previous, of: gateway.object, at: now),
+      "conditions": [accepted, programmed].statusJSON(replacing: previous, of: gateway.object, at: now),
       "listeners": .array(
         listeners.map { status(of: $0, among: previous?["listeners"]?.array ?? [], at: now) }),
     ]
@@ -97,7 +97,7 @@ struct GatewayPlan {
       "attachedRoutes": .number(JSONNumber(attachedRoutes[listener.name] ?? 0)),
       "supportedKinds": .array(
         listener.kinds.map { ["group": .string($0.group), "kind": .string($0.name)] }),
-      "conditions": conditions.json(replacing: old, of: gateway.object, at: now),
+      "conditions": conditions.statusJSON(replacing: old, of: gateway.object, at: now),
     ]
   }
 }

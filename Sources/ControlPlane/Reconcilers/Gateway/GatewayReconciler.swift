@@ -8,7 +8,7 @@ public import ReconcilerKit
 public struct GatewayReconciler: Reconciler {
   public let name = "gateway"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.customResourceDefinition), .customObjects, .objects(.service), .objects(.secret),
     .objects(.namespace), .objects(.node), .nodes,
   ]
@@ -21,7 +21,7 @@ public struct GatewayReconciler: Reconciler {
     -> [WorkKey]
   {
     var all: [WorkKey] { Self.kinds.flatMap { view.objects($0) }.map { .key($0.key) } }
-    var dependents: [WorkKey] { NodeRecords.owners(of: Self.kinds, affectedBy: old, new, in: view) }
+    var dependents: [WorkKey] { NodeIngressRecords.ownerKeys(of: Self.kinds, affectedBy: old, new, in: view) }
     guard let key = (new ?? old)?.objectKey else { return dependents }
     if key.kind == .namespace, old?.meta.labels != new?.meta.labels { return all }
     // A certificate makes a listener available to routes, which do not refer to its Secret.
@@ -31,47 +31,47 @@ public struct GatewayReconciler: Reconciler {
       return [.object(key)]
     }
     guard Self.kinds.contains(key.kind) else { return [.object(key)] + all }
-    let parents = [old, new].compactMap(\.self).flatMap(GatewayAPI.references).filter {
+    let parents = [old, new].compactMap(\.self).flatMap(GatewayAPI.referencedKeys).filter {
       $0.kind == GatewayAPI.gateway
     }
     return ([key] + parents).map(WorkKey.object) + dependents
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key else { return .nothing }
     // After a restart, the records are listed before the custom objects.
     guard view.syncedRevision > 0 else { return .waiting(for: 1) }
-    if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isOwn(object) {
+    if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isKeelsonClass(object) {
       let accepted = Condition(
-        "Accepted", unless: Gateway.problem(withParametersOf: object.json["spec"]))
-      let conditions = [accepted].json(
+        "Accepted", unless: Gateway.parametersProblem(withParametersOf: object.json["spec"]))
+      let conditions = [accepted].statusJSON(
         replacing: object.json["status"], of: object, at: context.now)
-      return Plan(Self.update(object, status: ["conditions": conditions]))
+      return ReconcilePlan(Self.statusUpdateSteps(object, status: ["conditions": conditions]))
     }
     if key.kind == GatewayAPI.gateway,
       let gateway = Gateway(key, reservations: HostReservations(in: view), in: view)
     {
       let plan = GatewayPlan(gateway, key: key, in: view)
-      return Plan(plan.steps + Self.update(gateway.object, status: plan.status(at: context.now)))
+      return ReconcilePlan(plan.steps + Self.statusUpdateSteps(gateway.object, status: plan.gatewayStatus(at: context.now)))
     }
     if GatewayAPI.routes.contains(key.kind), let route = view[key] {
       let plan = GatewayRoutePlan(route, key: key, in: view, at: context.now)
       let isCurrent = plan.parents == route.json["status"]?["parents"]?.array ?? []
-      let status = isCurrent ? [] : Self.update(route, status: ["parents": .array(plan.parents)])
-      return Plan(NodeRecords.steps(plan.records, of: key, in: view) + status)
+      let status = isCurrent ? [] : Self.statusUpdateSteps(route, status: ["parents": .array(plan.parents)])
+      return ReconcilePlan(NodeIngressRecords.syncSteps(plan.records, of: key, in: view) + status)
     }
-    let removals = NodeRecords.steps([:], of: key, in: view)
-    guard !removals.isEmpty, let former = view[key] else { return Plan(removals) }
+    let removals = NodeIngressRecords.syncSteps([:], of: key, in: view)
+    guard !removals.isEmpty, let former = view[key] else { return ReconcilePlan(removals) }
     // Only its records show that Keelson managed the Gateway, so its status is reset before they
     // are removed.
     let waiting = ["Accepted", "Programmed"].map {
       Condition($0, "Unknown", "Pending", "Waiting for controller")
     }
-    let conditions = waiting.json(replacing: former.json["status"], of: former, at: context.now)
-    return Plan(Self.update(former, status: ["conditions": conditions]) + removals)
+    let conditions = waiting.statusJSON(replacing: former.json["status"], of: former, at: context.now)
+    return ReconcilePlan(Self.statusUpdateSteps(former, status: ["conditions": conditions]) + removals)
   }
 
-  private static func update(_ object: StoredObject, status: JSONValue) -> [Step] {
+  private static func statusUpdateSteps(_ object: StoredObject, status: JSONValue) -> [Step] {
     guard object.json["status"] != status else { return [] }
     var json = object.json
     json["status"] = status

@@ -19,28 +19,28 @@ struct GatewayRoutePlan {
 
   init(_ route: StoredObject, key: ObjectKey, in view: ClusterView, at now: WallTime) {
     (self.route, self.key, self.view, reservations) = (route, key, view, HostReservations(in: view))
-    readRules()
+    parseRules()
     let controller = JSONValue.string(GatewayAPI.controller)
     let previous = route.json["status"]?["parents"]?.array ?? []
     parents = previous.filter { $0["controllerName"] != controller }
     for parent in route.json["spec"]?["parentRefs"]?.array ?? [] {
-      guard let target = GatewayAPI.key(parent, of: GatewayAPI.gateway, from: key.namespace),
+      guard let target = GatewayAPI.referencedKey(parent, of: GatewayAPI.gateway, from: key.namespace),
         let gateway = Gateway(target, reservations: reservations, in: view)
       else { continue }
       let old = previous.first { $0["controllerName"] == controller && $0["parentRef"] == parent }
       var rejection: GatewayProblem?
       var reported: [GatewayProblem] = []
-      do { reported = try attach(to: gateway, through: parent) } catch { rejection = error }
+      do { reported = try attachRoutes(to: gateway, through: parent) } catch { rejection = error }
       parents.append([
         "parentRef": parent, "controllerName": controller,
-        "conditions": conditions(rejection, reported).json(replacing: old, of: route, at: now),
+        "conditions": makeConditions(rejection, reported).statusJSON(replacing: old, of: route, at: now),
       ])
     }
     // Two controllers must not keep reordering each other's entries.
     if Set(parents) == Set(previous) { parents = previous }
   }
 
-  private func conditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem]) -> [Condition]
+  private func makeConditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem]) -> [Condition]
   {
     var invalid = rules.compactMap(\.problem)
     let hasOneRoute = records.values.allSatisfy { $0.routes.count == 1 }
@@ -57,13 +57,13 @@ struct GatewayRoutePlan {
     return conditions
   }
 
-  private mutating func readRules() {
+  private mutating func parseRules() {
     var resolver = BackendResolver(view)
     for json in route.json["spec"]?["rules"]?.array ?? [[:]] {
       var rule = RouteRule(json, isGRPC: key.kind == GatewayAPI.grpcRoute)
       for reference in json["backendRefs"]?.array ?? [] {
         var backend: IngressRoute.Backend?
-        do { backend = try resolve(reference, with: &resolver) } catch {
+        do { backend = try resolveBackend(reference, with: &resolver) } catch {
           unresolved = unresolved ?? error
         }
         rule.targets.append(IngressRoute.Target(backend, weight: reference["weight"]?.int64 ?? 1))
@@ -72,21 +72,21 @@ struct GatewayRoutePlan {
     }
   }
 
-  private func resolve(_ reference: JSONValue, with resolver: inout BackendResolver)
+  private func resolveBackend(_ reference: JSONValue, with resolver: inout BackendResolver)
     throws(GatewayProblem) -> IngressRoute.Backend
   {
-    guard let service = GatewayAPI.key(reference, of: .service, from: key.namespace) else {
+    guard let service = GatewayAPI.referencedKey(reference, of: .service, from: key.namespace) else {
       throw GatewayProblem("InvalidKind", "a backend must be a Service")
     }
     let isGRPC = key.kind == GatewayAPI.grpcRoute
     guard
-      GatewayAPI.isPermitted(
+      GatewayAPI.isReferencePermitted(
         service, from: isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute, in: key.namespace, view
       )
     else { throw .notPermitted(service) }
     let requiresTLS = view.objects(GatewayAPI.backendTLSPolicy, in: service.namespace).contains {
       ($0.json["spec"]?["targetRefs"]?.array ?? []).contains {
-        GatewayAPI.key($0, of: .service, from: service.namespace) == service
+        GatewayAPI.referencedKey($0, of: .service, from: service.namespace) == service
       }
     }
     guard !requiresTLS else {
@@ -95,31 +95,31 @@ struct GatewayRoutePlan {
         "service/\(service.name) has a BackendTLSPolicy, which is not supported")
     }
     let port = IntOrString.int(Int32(clamping: reference["port"]?.int64 ?? 0))
-    do { return try resolver.resolve(service, port: port, scheme: isGRPC ? .h2c : nil) } catch {
+    do { return try resolver.resolveBackend(service, port: port, scheme: isGRPC ? .h2c : nil) } catch {
       throw GatewayProblem("BackendNotFound", error.message)
     }
   }
 
   /// Adds the routes to the records, and returns the problems that the nodes report for them.
-  private mutating func attach(to gateway: Gateway, through parent: JSONValue)
+  private mutating func attachRoutes(to gateway: Gateway, through parent: JSONValue)
     throws(GatewayProblem) -> [GatewayProblem]
   {
     // A Gateway shares the hosts of its namespace with the routes that it allows.
     let namespaces = [key.namespace, gateway.object.meta.namespace]
     var record = IngressRecord(createRevision: route.createRevision, routes: [])
-    for listener in try gateway.listeners(for: route, parent: parent, in: view)
+    for listener in try gateway.attachedListeners(for: route, parent: parent, in: view)
     where listener.problem == nil {
-      for host in listener.hosts(of: route) {
+      for host in listener.matchingHostnames(of: route) {
         if let conflictMessage = reservations.conflictMessage(to: host, in: namespaces) {
           throw GatewayProblem("HostReserved", conflictMessage)
         }
-        if HostScope.isPattern(host) { record.policy.scope = reservations.scope(of: namespaces) }
-        var routes = rules.flatMap { $0.routes(host: host, on: listener) }
+        if HostScope.isPattern(host) { record.policy.scope = reservations.allowedHostScope(of: namespaces) }
+        var routes = rules.flatMap { $0.makeRoutes(host: host, on: listener) }
         for index in routes.indices {
           routes[index].gateway = "\(namespaces[1])/\(gateway.object.meta.name)"
         }
         bytes += IngressRecord(createRevision: 0, routes: routes).json.bytes.count
-        guard bytes <= NodeRecords.bytesMax else {
+        guard bytes <= NodeIngressRecords.bytesMax else {
           throw GatewayProblem(
             "UnsupportedValue",
             "the rules for all listeners and hostnames exceed 512 KiB; split the route")
@@ -129,7 +129,7 @@ struct GatewayRoutePlan {
     }
     guard !record.routes.isEmpty else { return [] }
     let nodes = ServingNodes(
-      record, named: NodeRecords.name(of: key), of: gateway.gatewayClass, in: view)
+      record, named: NodeIngressRecords.recordName(of: key), of: gateway.gatewayClass, in: view)
     records.merge(nodes.records) { first, second in
       var merged = first
       merged.routes += second.routes

@@ -16,18 +16,18 @@ struct RouteRule {
     let listed = json["matches"]?.array ?? []
     for match in listed.isEmpty ? [[:]] : listed {
       do {
-        let path = try isGRPC ? Self.path(ofMethod: match["method"]) : Self.path(match["path"])
-        matches.append((path, Self.conditions(match)))
+        let path = try isGRPC ? Self.pathMatch(ofMethod: match["method"]) : Self.parsePathMatch(match["path"])
+        matches.append((path, Self.parseMatchConditions(match)))
       } catch { problem = error }
     }
     do {
-      try GatewayProblem.check(
+      try GatewayProblem.validateFields(
         json, "rules", hasOnly: ["name", "matches", "filters", "backendRefs", "timeouts"])
       for backend in json["backendRefs"]?.array ?? [] {
-        try GatewayProblem.check(
+        try GatewayProblem.validateFields(
           backend, "backendRefs", hasOnly: ["group", "kind", "name", "namespace", "port", "weight"])
       }
-      for filter in json["filters"]?.array ?? [] { try add(filter) }
+      for filter in json["filters"]?.array ?? [] { try addFilter(filter) }
     } catch { problem = error }
     let timeouts = ["request", "backendRequest"].compactMap {
       json["timeouts"]?[$0]?.string.flatMap(Duration.init(goText:))
@@ -37,13 +37,13 @@ struct RouteRule {
     }
   }
 
-  func routes(host: String, on listener: GatewayListener) -> [IngressRoute] {
+  func makeRoutes(host: String, on listener: GatewayListener) -> [IngressRoute] {
     guard let endpoint = listener.endpoint else { return [] }
     return matches.map { path, conditions in
       var route = IngressRoute(host: host, path, to: nil)
       (route.listener, route.scope, route.conditions) = (endpoint, listener.scope, conditions)
       if problem == nil {
-        (route.targets, route.filters) = (targets, filters + redirection(from: endpoint))
+        (route.targets, route.filters) = (targets, filters + redirectFilters(from: endpoint))
       }
       return route
     }
@@ -51,7 +51,7 @@ struct RouteRule {
 
   // MARK: - Matches
 
-  private static func path(_ json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
+  private static func parsePathMatch(_ json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
     let value = json?["value"]?.string ?? "/"
     if json?["type"] == "RegularExpression" { return .pattern(value) }
     guard value.hasPrefix(bytes: "/") else {
@@ -60,7 +60,7 @@ struct RouteRule {
     return json?["type"] == "Exact" ? .exact(value) : .prefix(value)
   }
 
-  private static func path(ofMethod json: JSONValue?) -> IngressRoute.Match {
+  private static func pathMatch(ofMethod json: JSONValue?) -> IngressRoute.Match {
     let (service, method) = (json?["service"]?.string, json?["method"]?.string)
     if json?["type"] == "RegularExpression" || service == nil && method != nil {
       return .pattern("/(?:\(service ?? ".*"))/(?:\(method ?? ".*"))")
@@ -68,7 +68,7 @@ struct RouteRule {
     return method.map { .exact("/\(service ?? "")/\($0)") } ?? .prefix("/\(service ?? "")")
   }
 
-  private static func conditions(_ match: JSONValue) -> [RouteCondition] {
+  private static func parseMatchConditions(_ match: JSONValue) -> [RouteCondition] {
     var conditions = match["method"]?.string.map { [RouteCondition(.method, value: $0)] } ?? []
     for (source, field) in [(RouteCondition.Source.header, "headers"), (.query, "queryParams")] {
       var seen: Set<String> = []
@@ -85,60 +85,60 @@ struct RouteRule {
 
   // MARK: - Filters
 
-  private mutating func add(_ filter: JSONValue) throws(GatewayProblem) {
+  private mutating func addFilter(_ filter: JSONValue) throws(GatewayProblem) {
     let type = filter["type"]?.string ?? ""
     func settings(_ field: String) throws(GatewayProblem) -> JSONValue {
       guard let settings = filter[field] else {
         throw .unsupported("a \(type) filter without \(field)")
       }
-      guard IngressRoute.isHost(settings["hostname"]?.string ?? "") else {
+      guard IngressRoute.isValidHost(settings["hostname"]?.string ?? "") else {
         throw .unsupported("this hostname")
       }
       return settings
     }
     switch type {
     case "RequestHeaderModifier":
-      try add(headers: settings("requestHeaderModifier"), ofResponse: false)
+      try addHeaderEdits(headers: settings("requestHeaderModifier"), ofResponse: false)
     case "ResponseHeaderModifier":
-      try add(headers: settings("responseHeaderModifier"), ofResponse: true)
+      try addHeaderEdits(headers: settings("responseHeaderModifier"), ofResponse: true)
     case "RequestRedirect":
       redirect = try settings("requestRedirect")
-      try add(path: redirect?["path"])
+      try addRewrite(path: redirect?["path"])
     case "URLRewrite":
       let rewrite = try settings("urlRewrite")
-      if let host = rewrite["hostname"]?.string { filters.append(.header(.set, "host", host)) }
-      try add(path: rewrite["path"])
+      if let host = rewrite["hostname"]?.string { filters.append(.editHeader(.set, "host", host)) }
+      try addRewrite(path: rewrite["path"])
     default: throw .unsupported("the filter \(type)")
     }
   }
 
-  private mutating func add(headers: JSONValue, ofResponse: Bool) throws(GatewayProblem) {
+  private mutating func addHeaderEdits(headers: JSONValue, ofResponse: Bool) throws(GatewayProblem) {
     for edit in [RouteFilter.HeaderEdit.remove, .set, .add] {
       for entry in headers[edit.rawValue]?.array ?? [] {
         let (name, value) = (
           entry.string ?? entry["name"]?.string ?? "", entry["value"]?.string ?? ""
         )
         guard RouteFilter.isEditable(header: name), RouteFilter.isHeaderValue(value) else {
-          throw .unsupported("this change of the header \(GoText.quoted(name))")
+          throw .unsupported("this change of the header \(GoStringFormatting.quoted(name))")
         }
-        filters.append(.header(edit, name, value, ofResponse: ofResponse))
+        filters.append(.editHeader(edit, name, value, ofResponse: ofResponse))
       }
     }
   }
 
-  private mutating func add(path: JSONValue?) throws(GatewayProblem) {
+  private mutating func addRewrite(path: JSONValue?) throws(GatewayProblem) {
     guard let path else { return }
-    if let full = path["replaceFullPath"]?.string { return filters.append(.rewrite(.full, full)) }
+    if let full = path["replaceFullPath"]?.string { return filters.append(.rewritePath(.full, full)) }
     let hasOnlyPrefixes = matches.allSatisfy { if case .prefix = $0.path { true } else { false } }
     guard let prefix = path["replacePrefixMatch"]?.string, hasOnlyPrefixes else {
       throw GatewayProblem(
         "UnsupportedValue",
         "a path filter needs replaceFullPath, or replacePrefixMatch and PathPrefix matches")
     }
-    filters.append(.rewrite(.prefix, prefix))
+    filters.append(.rewritePath(.prefix, prefix))
   }
 
-  private func redirection(from listener: IngressListener) -> [RouteFilter] {
+  private func redirectFilters(from listener: IngressListener) -> [RouteFilter] {
     guard let redirect else { return [] }
     let scheme = redirect["scheme"]?.string
     let usesTLS = scheme ?? listener.scheme == "https"

@@ -10,7 +10,7 @@ enum AuthServiceAccess {
   /// A Service annotation with the namespaces whose Ingresses may use it, or `*`.
   private static let annotation = "keelson.dev/allow-auth-url-from"
 
-  static func check(_ service: ObjectKey, from namespace: String, in view: ClusterView)
+  static func checkAccess(_ service: ObjectKey, from namespace: String, in view: ClusterView)
     throws(IngressFault)
   {
     guard service.namespace != namespace,

@@ -14,29 +14,29 @@ struct BackendResolver {
   init(_ view: ClusterView) { self.view = view }
 
   /// Returns the backend. Without a scheme, the port's `appProtocol` selects one.
-  mutating func resolve(
+  mutating func resolveBackend(
     _ key: ObjectKey, port requestedPort: IntOrString, scheme: IngressRoute.Scheme? = nil
   ) throws(IngressFault) -> IngressRoute.Backend {
-    func fault(_ text: String) -> IngressFault {
+    func makeBackendFault(_ text: String) -> IngressFault {
       IngressFault(.badBackend, "service/\(key.name) \(text)")
     }
     guard let object = view[key] else {
-      throw fault("does not exist in the namespace \(key.namespace)")
+      throw makeBackendFault("does not exist in the namespace \(key.namespace)")
     }
     let service = services[key] ?? BackendService(object.json)
     services[key] = service
     if let rejectionReason = service.rejectionReason {
-      throw fault("is not served: \(rejectionReason)")
+      throw makeBackendFault("is not served: \(rejectionReason)")
     }
     guard !service.isExternalName else {
-      throw fault("has the unsupported type ExternalName; use a Service with an EndpointSlice")
+      throw makeBackendFault("has the unsupported type ExternalName; use a Service with an EndpointSlice")
     }
     guard let port = service.ports[requestedPort] else {
-      throw fault("has no TCP port \(requestedPort); it has \(service.portList)")
+      throw makeBackendFault("has no TCP port \(requestedPort); it has \(service.portList)")
     }
     let declared = port.appProtocol?.lowercased() ?? ""
     if ["https", "kubernetes.io/wss"].contains(declared), scheme != .https, scheme != .h2 {
-      throw fault(
+      throw makeBackendFault(
         "uses TLS on that port; use another port, or an Ingress with the annotation "
           + "nginx.ingress.kubernetes.io/backend-protocol: HTTPS")
     }

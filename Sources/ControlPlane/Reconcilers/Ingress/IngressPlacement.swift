@@ -16,7 +16,7 @@ struct IngressPlacement {
   private static let faultsMax = 10
 
   init(_ ingress: StoredObject, in view: ClusterView) {
-    guard let ingressClass = IngressClasses.find(for: ingress.json, in: view) else {
+    guard let ingressClass = IngressClasses.findClass(for: ingress.json, in: view) else {
       reportMissingClass(of: ingress, in: view)
       return
     }
@@ -27,7 +27,7 @@ struct IngressPlacement {
       addFault(IngressFault(.notServed, rejectionReason))
     }
     let nodes = ServingNodes(
-      parsed.record, named: NodeRecords.name(of: key), of: ingressClass,
+      parsed.record, named: NodeIngressRecords.recordName(of: key), of: ingressClass,
       logsAccess: parsed.nginx.logsAccess, in: view)
     records = nodes.records
     for fault in nodes.faults + parsed.faults { addFault(fault) }
@@ -41,7 +41,7 @@ struct IngressPlacement {
     let isServedElsewhere = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty
     guard !isServedElsewhere, classes.allSatisfy(IngressClasses.isKeelsonClass) else { return }
     let cause =
-      IngressClasses.name(in: ingress.json).map { "the IngressClass \($0) does not exist" }
+      IngressClasses.className(in: ingress.json).map { "the IngressClass \($0) does not exist" }
       ?? "no IngressClass is the default"
     guard IngressAnnotations(of: ingress.json).rejectionReason == nil else {
       return addFault(

@@ -16,7 +16,7 @@ public import ReconcilerKit
 public struct IngressReconciler: Reconciler {
   public let name = "ingress"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.ingress), .objects(IngressClasses.kind), .objects(.service), .objects(.secret),
     .objects(.namespace), .objects(.networkPolicy), .objects(.node), .nodes,
   ]
@@ -28,7 +28,7 @@ public struct IngressReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    let affected = NodeRecords.owners(of: [.ingress], affectedBy: old, new, in: view)
+    let affected = NodeIngressRecords.ownerKeys(of: [.ingress], affectedBy: old, new, in: view)
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind == .ingress: return [.object(key)]
     case .object(let key)? where key.kind == IngressClasses.kind:
@@ -45,11 +45,11 @@ public struct IngressReconciler: Reconciler {
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     if case .key(.actualIngress(let node)) = key { return Self.cleanUpNode(node, in: view) }
     guard case .key(.object(let key)) = key, key.kind == .ingress else { return .nothing }
     let reportedFaults = context.savedState.take() as? [IngressFault] ?? []
-    guard let ingress = view[key] else { return Plan(NodeRecords.steps([:], of: key, in: view)) }
+    guard let ingress = view[key] else { return ReconcilePlan(NodeIngressRecords.syncSteps([:], of: key, in: view)) }
     let placement = IngressPlacement(ingress, in: view)
     if !placement.faults.isEmpty { context.savedState = placement.faults }
     let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {
@@ -57,14 +57,14 @@ public struct IngressReconciler: Reconciler {
         regarding: ingress, type: .warning, reason: $0.reason.rawValue, message: $0.message)
       return Step([], event: event)
     }
-    let recordSteps = NodeRecords.steps(placement.records, of: key, in: view)
+    let recordSteps = NodeIngressRecords.syncSteps(placement.records, of: key, in: view)
     if placement.record != nil {
-      return Plan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
+      return ReconcilePlan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
     }
     // Only its records show that Keelson served the Ingress, so they are removed after its
     // addresses.
     let wasOwn = !recordSteps.isEmpty && Self.hasOnlyNodeAddresses(ingress, in: view)
-    return Plan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
+    return ReconcilePlan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
   }
 
   private static func publish(_ addresses: [String], in ingress: StoredObject) -> [Step] {
@@ -87,10 +87,10 @@ public struct IngressReconciler: Reconciler {
   }
 
   /// Removes the records of a deleted node, and the report of a node without records.
-  private static func cleanUpNode(_ node: String, in view: ClusterView) -> Plan {
-    let records = NodeRecords.stored(for: node, in: view).map(\.record)
+  private static func cleanUpNode(_ node: String, in view: ClusterView) -> ReconcilePlan {
+    let records = NodeIngressRecords.storedRecords(for: node, in: view).map(\.record)
     guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }
     let leftovers = records + [view[.actualIngress(node)]].compactMap(\.self)
-    return Plan(leftovers.map { Step([.remove($0)]) })
+    return ReconcilePlan(leftovers.map { Step([.remove($0)]) })
   }
 }

@@ -26,20 +26,20 @@ struct IngressSecret {
   func certificate(for hosts: [String]) throws(IngressFault) -> IngressRecord.Certificate {
     guard let chain = data["tls.crt"], let key = data["tls.key"],
       chain.utf8.count + key.utf8.count <= Self.encodedBytesMax
-    else { throw fault("must contain tls.crt and tls.key, at most 48 KiB in total") }
+    else { throw makeSecretFault("must contain tls.crt and tls.key, at most 48 KiB in total") }
     return .init(secret: name, hosts: hosts, chain: chain, key: key)
   }
 
   func caCertificate() throws(IngressFault) -> IngressRecord.Certificate {
-    guard let chain = data["ca.crt"] else { throw fault("must contain ca.crt") }
+    guard let chain = data["ca.crt"] else { throw makeSecretFault("must contain ca.crt") }
     return .init(secret: name, hosts: [], chain: chain, key: nil)
   }
 
   /// Reads an htpasswd file from the key `auth`, or else one hash from each key.
-  func users(isMap: Bool) throws(IngressFault) -> [String: PasswordHash] {
-    func decoded(_ text: String?) -> String { text.flatMap(Base64.decode)?.text ?? "" }
+  func parsePasswordHashes(isMap: Bool) throws(IngressFault) -> [String: PasswordHash] {
+    func decodeBase64(_ text: String?) -> String { text.flatMap(Base64.decode)?.text ?? "" }
     let file =
-      isMap ? data.entries.map { "\($0):\(decoded($1).trimmed)\n" }.joined() : decoded(data["auth"])
+      isMap ? data.entries.map { "\($0):\(decodeBase64($1).trimmed)\n" }.joined() : decodeBase64(data["auth"])
     let lines = (file.removingPrefix("\u{FEFF}") ?? file).split(
       byte: "\n", omittingEmptySubsequences: false)
     var users: [String: PasswordHash] = [:]
@@ -47,20 +47,20 @@ struct IngressSecret {
     where !line.isEmpty && !line.hasPrefix(bytes: "#") {
       let fields = line.split(byte: ":").map(String.init)
       guard fields.count > 1, let hash = PasswordHash(fields[1]) else {
-        throw fault(
+        throw makeSecretFault(
           "has no supported password hash in entry \(index + 1); "
             + "create it with 'htpasswd -B' and a cost of at most 12")
       }
       users[fields[0]] = users[fields[0]] ?? hash
     }
-    guard !users.isEmpty else { throw fault("must contain an htpasswd file in the key auth") }
+    guard !users.isEmpty else { throw makeSecretFault("must contain an htpasswd file in the key auth") }
     guard users.values.reduce(0, { $0 + $1.cost }) <= Self.passwordCostMax else {
-      throw fault("has too many expensive password hashes; lower their cost, or use auth-url")
+      throw makeSecretFault("has too many expensive password hashes; lower their cost, or use auth-url")
     }
     return users
   }
 
-  private func fault(_ text: String) -> IngressFault {
+  private func makeSecretFault(_ text: String) -> IngressFault {
     IngressFault(.badCertificate, "secret/\(name) \(text)")
   }
 }

@@ -33,39 +33,39 @@ struct IngressTranslation {
       ingress, view, annotations.nginx, BackendResolver(view)
     )
     record = IngressRecord(createRevision: ingress.createRevision, routes: [])
-    read(annotations)
+    applyAnnotations(annotations)
     if nginx.isCanary { return }
     let spec = NetworkingV1.Ingress(ingress).spec
     let rules = spec.rules
     for rule in rules {
-      for path in rule.http?.paths ?? [] where bytes <= NodeRecords.bytesMax {
-        read(path, host: rule.host)
+      for path in rule.http?.paths ?? [] where bytes <= NodeIngressRecords.bytesMax {
+        addRoute(path, host: rule.host)
       }
     }
     let hosts = rules.isEmpty ? [""] : Set(rules.map(\.host)).sorted()
     if let fallback = spec.defaultBackend {
-      for host in hosts { record.routes.append(route(host, .rest, to: fallback)) }
+      for host in hosts { record.routes.append(makeRoute(host, .rest, to: fallback)) }
     }
     if nginx.redirectsWWW { addWWWRedirects(to: hosts) }
-    let hasAllRules = bytes <= NodeRecords.bytesMax
-    if rejectionReason != nil { blockRoutes() }
-    for entry in spec.tls where bytes <= NodeRecords.bytesMax { read(tls: entry, ruleHosts: hosts) }
-    if bytes > NodeRecords.bytesMax || isTooLarge {
+    let hasAllRules = bytes <= NodeIngressRecords.bytesMax
+    if rejectionReason != nil { makeAllRoutesFail() }
+    for entry in spec.tls where bytes <= NodeIngressRecords.bytesMax { addCertificate(tls: entry, ruleHosts: hosts) }
+    if bytes > NodeIngressRecords.bytesMax || isTooLarge {
       (record.certificates, faults) = ([], [])
-      if rejectionReason == nil { blockRoutes() }
+      if rejectionReason == nil { makeAllRoutesFail() }
       rejectionReason =
         "its rules, certificates and passwords exceed 512 KiB; split it into several Ingresses"
       record.routes.removeAll(where: \.isChallenge)
       if !hasAllRules || isTooLarge { blockHosts(of: rules) }
     }
-    applyReservations()
+    applyHostReservations()
   }
 
-  private var isTooLarge: Bool { record.json.bytes.count > NodeRecords.bytesMax }
+  private var isTooLarge: Bool { record.json.bytes.count > NodeIngressRecords.bytesMax }
 
   /// Makes every route fail. If the routes were removed, a shorter path of another Ingress could
   /// reach the same Service.
-  private mutating func blockRoutes() {
+  private mutating func makeAllRoutesFail() {
     record.policy = IngressPolicy()
     record.routes = record.routes.filter { !$0.isChallenge }.flatMap { route -> [IngressRoute] in
       var blocked = route
@@ -90,7 +90,7 @@ struct IngressTranslation {
 
   // MARK: - Rules
 
-  private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
+  private mutating func addRoute(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
     let path = entry.path.isEmpty ? "/" : entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
       // Nodes treat such a pattern as invalid, and block the paths that share its prefix.
@@ -102,9 +102,9 @@ struct IngressTranslation {
     // ingress-nginx does not rewrite a path that equals the target.
     let target = nginx.rewriteTarget == path ? nil : nginx.rewriteTarget
     bytes += path.utf8.count + (target?.utf8.count ?? 0)
-    var route = route(
+    var route = makeRoute(
       host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: entry.backend)
-    if let target { route.filters.append(.rewrite(.template, target)) }
+    if let target { route.filters.append(.rewritePath(.template, target)) }
     let usesPatterns = nginx.usesPatterns || target != nil
     if entry.pathType != "Exact", usesPatterns {
       route.match = .pattern(path)
@@ -118,7 +118,7 @@ struct IngressTranslation {
     record.routes.append(route)
   }
 
-  private mutating func route(
+  private mutating func makeRoute(
     _ host: String, _ match: IngressRoute.Match, to reference: NetworkingV1.IngressBackend
   ) -> IngressRoute {
     do throws(IngressFault) {
@@ -126,14 +126,14 @@ struct IngressTranslation {
         throw IngressFault(
           .badBackend, "resource backends are not supported; use a Service backend")
       }
-      var backend = try resolver.resolve(
+      var backend = try resolver.resolveBackend(
         ObjectKey(.service, namespace: namespace, name: name),
         port: port.name.isEmpty ? .int(Int32(port.number)) : .string(port.name),
         scheme: nginx.backendScheme)
-      if record.policy.upstream != IngressPolicy.Upstream() { backend.owner = ingress.meta.name }
+      if record.policy.upstream != IngressPolicy.UpstreamSettings() { backend.owner = ingress.meta.name }
       var route = IngressRoute(host: host, match, to: backend)
       if [.https, .h2].contains(backend.scheme) {
-        route.filters = [.serverName(nginx.serverName ?? "\(name).\(namespace).svc")]
+        route.filters = [.tlsServerName(nginx.serverName ?? "\(name).\(namespace).svc")]
       }
       return route
     } catch {
@@ -152,7 +152,7 @@ struct IngressTranslation {
     }
   }
 
-  private mutating func applyReservations() {
+  private mutating func applyHostReservations() {
     let reservations = HostReservations(in: view)
     var denied: Set<String> = []
     for host in Set(record.routes.map(\.host) + record.certificates.flatMap(\.hosts)).sorted() {
@@ -172,18 +172,18 @@ struct IngressTranslation {
     if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest })
       || record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern)
     {
-      record.policy.scope = reservations.scope(of: [namespace])
+      record.policy.scope = reservations.allowedHostScope(of: [namespace])
     }
   }
 
   // MARK: - Secrets and annotations
 
-  private mutating func read(tls entry: NetworkingV1.IngressTLS, ruleHosts: [String]) {
+  private mutating func addCertificate(tls entry: NetworkingV1.IngressTLS, ruleHosts: [String]) {
     let name = entry.secretName
     guard !name.isEmpty else { return }
     let hosts = entry.hosts.isEmpty ? ruleHosts : entry.hosts
     bytes += hosts.reduce(0) { $0 + $1.utf8.count + 1 }
-    if let thumbprint = ACMENames.thumbprint(for: ingress, in: view) {
+    if let thumbprint = ACMENames.accountThumbprint(for: ingress, in: view) {
       record.routes += hosts.filter { !HostScope.isPattern($0) }.map {
         IngressRoute(challengesFor: $0, thumbprint: thumbprint)
       }
@@ -199,7 +199,7 @@ struct IngressTranslation {
     } catch { faults.append(error) }
   }
 
-  private mutating func read(_ annotations: IngressAnnotations) {
+  private mutating func applyAnnotations(_ annotations: IngressAnnotations) {
     let redirect = ingress.meta.annotations[Self.redirect]
     record.redirectsToHTTPS =
       redirect.map { $0.lowercased() != "false" } ?? annotations.requiresHTTPS
@@ -212,17 +212,17 @@ struct IngressTranslation {
     }
     for error in nginx.errors { addFault(.ignoredAnnotation, error) }
     rejectionReason = annotations.rejectionReason
-    do { try readPolicy() } catch { rejectionReason = rejectionReason ?? error.message }
+    do { try buildPolicy() } catch { rejectionReason = rejectionReason ?? error.message }
   }
 
-  private mutating func readPolicy() throws(IngressFault) {
+  private mutating func buildPolicy() throws(IngressFault) {
     (record.policy.filters, record.policy.upstream) = (nginx.filters, nginx.upstream)
     if let (key, isMap) = nginx.passwords {
-      record.policy.users = try IngressSecret(key, in: view).users(isMap: isMap)
+      record.policy.users = try IngressSecret(key, in: view).parsePasswordHashes(isMap: isMap)
     }
     if let url = nginx.authServer, let service = ObjectKey(serviceHost: url.host, from: namespace) {
-      try AuthServiceAccess.check(service, from: namespace, in: view)
-      record.policy.authBackend = try resolver.resolve(
+      try AuthServiceAccess.checkAccess(service, from: namespace, in: view)
+      record.policy.authBackend = try resolver.resolveBackend(
         service, port: .int(Int32(url.effectivePort ?? 80)),
         scheme: url.scheme == "https" ? .https : nil)
     }

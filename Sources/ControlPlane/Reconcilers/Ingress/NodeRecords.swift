@@ -6,15 +6,15 @@ import ReconcilerKit
 
 /// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an
 /// Ingress, and `<plural>_<namespace>.<name>` for an object of Gateway API.
-enum NodeRecords {
+enum NodeIngressRecords {
   /// The size limit of a record: one third of a store transaction's limit.
   static let bytesMax = 512 << 10
 
-  static func name(of key: ObjectKey) -> String {
+  static func recordName(of key: ObjectKey) -> String {
     (key.kind == .ingress ? "" : key.kind.plural + "_") + "\(key.namespace).\(key.name)"
   }
 
-  private static func owner(of name: String) -> ObjectKey? {
+  private static func ownerKey(of name: String) -> ObjectKey? {
     let (plural, rest) = name.split(atFirst: "_") ?? ("ingresses", name[...])
     guard
       let kind = ([.ingress, GatewayAPI.gateway] + GatewayAPI.routes).first(where: {
@@ -22,10 +22,10 @@ enum NodeRecords {
       }),
       let (namespace, name) = rest.split(atFirst: ".")
     else { return nil }
-    return PodSources.key(kind, String(name), in: String(namespace))
+    return PodConfigSources.key(kind, String(name), in: String(namespace))
   }
 
-  static func stored(for node: String, in view: ClusterView) -> [(
+  static func storedRecords(for node: String, in view: ClusterView) -> [(
     name: String, record: StoredObject
   )] {
     view.entries(ofNode: node).compactMap {
@@ -35,11 +35,11 @@ enum NodeRecords {
 
   /// Returns the steps that write an object's records to these nodes, and remove them from all
   /// others.
-  static func steps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
+  static func syncSteps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
     -> [Step]
   {
     view.objects(.node).compactMap { node in
-      let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
+      let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: recordName(of: key))
       guard let json = records[node.meta.name]?.json else {
         return view[recordKey].map { Step([.remove($0)]) }
       }
@@ -49,7 +49,7 @@ enum NodeRecords {
   }
 
   /// Returns the objects of these kinds whose records or status may depend on a change.
-  static func owners(
+  static func ownerKeys(
     of kinds: [Kind], affectedBy old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     var all: [ObjectKey] { kinds.flatMap { view.objects($0).compactMap(\.objectKey) } }
@@ -65,15 +65,15 @@ enum NodeRecords {
     case .object(let key)?:
       keys = view.members(of: .ingresses(referencing: key)).compactMap(\.objectKey)
     case .actualProxy?: keys = old == nil ? all : []
-    case .desiredIngress(_, let name)?: keys = [name].compactMap(owner)
+    case .desiredIngress(_, let name)?: keys = [name].compactMap(ownerKey)
     case .actualIngress(let node)?:
       let before = IngressReport(old?.json ?? JSONObject())
       let after = IngressReport(new?.json ?? JSONObject())
-      keys = stored(for: node, in: view).filter { name, record in
+      keys = storedRecords(for: node, in: view).filter { name, record in
         before.failure != after.failure || before.faults[name] != after.faults[name]
           || before.supportsFilters != after.supportsFilters
           || min(before.revision, after.revision) < record.modRevision
-      }.compactMap { owner(of: $0.name) }
+      }.compactMap { ownerKey(of: $0.name) }
     default: keys = []
     }
     return keys.filter { kinds.contains($0.kind) }.map(WorkKey.object)

@@ -34,15 +34,15 @@ struct ServingNodes {
       if let range = IPRange(text) ?? IPAddress(text).map(IPRange.init(only:)) {
         record.policy.trustedProxies.append(range)
       } else {
-        let source = "\(Self.proxiesAnnotation) of \(view.types.typed(ingressClass).title)"
+        let source = "\(Self.proxiesAnnotation) of \(view.types.withVersionedKind(ingressClass).title)"
         addFault(
           .ignoredAnnotation, "\(source) must list the addresses or CIDRs of your load balancers")
       }
     }
     let needsFilters = record.needsFilters
-    for node in nodes(of: ingressClass, for: name, in: view) {
+    for node in selectNodes(of: ingressClass, for: name, in: view) {
       let stored = view[.desiredIngress(node: node.meta.name, name: name)]
-      guard let ports = ports(of: node, stored: stored) else { continue }
+      guard let ports = listenerPorts(of: node, stored: stored) else { continue }
       record.ports = ports
       records[node.meta.name] = record
       guard let stored, node.node?.isReady == true,
@@ -65,7 +65,7 @@ struct ServingNodes {
     return all.filter { $0.type == type }.map(\.address)
   }
 
-  private mutating func nodes(of ingressClass: StoredObject, for name: String, in view: ClusterView)
+  private mutating func selectNodes(of ingressClass: StoredObject, for name: String, in view: ClusterView)
     -> [StoredObject]
   {
     func hasRecord(_ node: StoredObject) -> Bool {
@@ -77,7 +77,7 @@ struct ServingNodes {
       selector = try LabelSelector(parsing: text)
     } catch {
       // A typo must not stop the Ingress or send its private keys to additional nodes.
-      let source = "\(IngressClasses.nodeSelector) of \(view.types.typed(ingressClass).title)"
+      let source = "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }
       addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
@@ -94,10 +94,10 @@ struct ServingNodes {
     return nodes
   }
 
-  private mutating func ports(of node: StoredObject, stored: StoredObject?) -> IngressRecord.Ports?
+  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?) -> IngressRecord.ListenPorts?
   {
-    let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.Ports())"
-    if let ports = IngressRecord.Ports(text) { return ports }
+    let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.ListenPorts())"
+    if let ports = IngressRecord.ListenPorts(text) { return ports }
     let source = "\(Self.portsAnnotation) of \(node.title)"
     addFault(
       .ignoredAnnotation, "\(source) must be an HTTP port and an HTTPS port, such as 8080,8443")
@@ -111,7 +111,7 @@ struct ServingNodes {
       let fix =
         failure.contains("already in use")
         ? "; free that port, or annotate the node with \(Self.portsAnnotation)=8080,8443" : ""
-      return addFault(.notServed, "on \(node.title), \(clause(of: failure))\(fix)")
+      return addFault(.notServed, "on \(node.title), \(formatAsClause(of: failure))\(fix)")
     }
     addresses += Self.addresses(of: node)
     faults += report.faults[name] ?? []

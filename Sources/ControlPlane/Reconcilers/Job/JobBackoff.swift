@@ -29,7 +29,7 @@ struct JobBackoff: Sendable {
   }
 
   /// Records the pods that have an outcome. A pod may be passed more than once.
-  mutating func observe(_ pods: [JobPod], now: WallTime) {
+  mutating func recordFinishedPods(_ pods: [JobPod], now: WallTime) {
     let known = failures.map(\.uid)
     for pod in pods where pod.outcome != nil && !known.contains(pod.uid) {
       // A node's clock may be ahead.

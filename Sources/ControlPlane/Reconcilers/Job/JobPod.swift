@@ -19,7 +19,7 @@ struct JobPod {
   }
 
   /// The failures of one index so far. Each pod passes them to its replacement in two annotations.
-  struct Attempts {
+  struct IndexFailureCounts {
     var counted: Int64 = 0
     var ignored: Int64 = 0
 
@@ -35,7 +35,7 @@ struct JobPod {
   init(_ object: StoredObject, of spec: JobSpec) {
     self.object = object
     index = spec.indexCount.flatMap { count in
-      Self.number(Self.indexKey, of: object).flatMap { $0 < count ? $0 : nil }
+      Self.integerAnnotation(Self.indexKey, of: object).flatMap { $0 < count ? $0 : nil }
     }
     let info = object.pod
     // No node will ever report the termination of a pod that was deleted before it was bound.
@@ -54,32 +54,32 @@ struct JobPod {
   var hasFailed: Bool { outcome != nil && outcome != .succeeded }
 
   /// The failure counts for a failed pod's index, including this pod.
-  var attempts: Attempts {
+  var attempts: IndexFailureCounts {
     let isIgnored = outcome == .failed(.ignore)
-    return Attempts(
-      counted: (Self.number(Attempts.countedKey, of: object) ?? 0) + (isIgnored ? 0 : 1),
-      ignored: (Self.number(Attempts.ignoredKey, of: object) ?? 0) + (isIgnored ? 1 : 0))
+    return IndexFailureCounts(
+      counted: (Self.integerAnnotation(IndexFailureCounts.countedKey, of: object) ?? 0) + (isIgnored ? 0 : 1),
+      ignored: (Self.integerAnnotation(IndexFailureCounts.ignoredKey, of: object) ?? 0) + (isIgnored ? 1 : 0))
   }
 
   var restartCount: Int64 {
-    Self.containers(of: object).reduce(0) { $0 + max(0, $1.restartCount) }
+    Self.containerStatuses(of: object).reduce(0) { $0 + max(0, $1.restartCount) }
   }
 
   /// The best estimate of when the pod finished. Not every failed pod has run.
   var endTime: WallTime? {
-    let ends = Self.containers(of: object).map { $0.state.terminated?.finishedAt }
+    let ends = Self.containerStatuses(of: object).map { $0.state.terminated?.finishedAt }
     if !ends.contains(nil), let last = ends.compactMap(\.self).max() { return last }
     let grace = max(0, object.meta.deletionGraceSeconds ?? 0)
     return object.meta.deletionTime?.adding(seconds: -grace) ?? object.pod?.readySince
       ?? object.meta.creationTime
   }
 
-  static func containers(of pod: StoredObject) -> [CoreV1.ContainerStatus] {
+  static func containerStatuses(of pod: StoredObject) -> [CoreV1.ContainerStatus] {
     let status = CoreV1.Pod(pod).status
     return status.containerStatuses + status.initContainerStatuses
   }
 
-  private static func number(_ annotation: String, of pod: StoredObject) -> Int64? {
+  private static func integerAnnotation(_ annotation: String, of pod: StoredObject) -> Int64? {
     pod.meta.annotations[annotation].flatMap { UInt32($0) }.map { Int64($0) }
   }
 }

@@ -10,13 +10,13 @@ import Objects
 /// pod and remove its finalizer atomically, but only for one pod at a time, while the lists hold
 /// hundreds per write. A succeeded index needs no list, because adding it to a set is idempotent.
 struct JobPodCounts {
-  var succeeded: Counter
-  var failed: Counter
+  var succeeded: FinishedPodCounter
+  var failed: FinishedPodCounter
   var completedIndexes: JobIndexes
   var failedIndexes: JobIndexes
   private let spec: JobSpec
 
-  struct Counter {
+  struct FinishedPodCounter {
     fileprivate var counted: Int64
     /// The uids of pods that may still have their finalizer (`status.uncountedTerminatedPods`).
     var listed: [String]
@@ -26,14 +26,14 @@ struct JobPodCounts {
 
   /// Parses a status, and counts the listed pods whose uids are no longer in `tracked`.
   init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
-    func counter(_ count: Int64, _ uids: [String]) -> Counter {
+    func makeCounter(_ count: Int64, _ uids: [String]) -> FinishedPodCounter {
       let listed = uids.filter(tracked.contains)
-      return Counter(counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
+      return FinishedPodCounter(counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
     }
     self.spec = spec
     let uncounted = status.uncountedTerminatedPods ?? .empty
-    succeeded = counter(status.succeeded, uncounted.succeeded)
-    failed = counter(status.failed, uncounted.failed)
+    succeeded = makeCounter(status.succeeded, uncounted.succeeded)
+    failed = makeCounter(status.failed, uncounted.failed)
     completedIndexes = JobIndexes(
       stored: status.completedIndexes, completions: spec.indexCount ?? 0)
     failedIndexes = JobIndexes(stored: status.failedIndexes, completions: spec.indexCount ?? 0)
@@ -42,19 +42,19 @@ struct JobPodCounts {
   var successCount: Int64 { spec.indexCount == nil ? succeeded.total : completedIndexes.count }
 
   /// Returns whether an index has succeeded or permanently failed.
-  func isFinished(_ index: Int64) -> Bool {
+  func isIndexFinished(_ index: Int64) -> Bool {
     completedIndexes.contains(index) || failedIndexes.contains(index)
   }
 
   /// Records the indexes that these pods have completed, or have failed on the last attempt.
   mutating func recordFinishedIndexes(by pods: [JobPod]) {
     let completed = pods.filter { $0.outcome == .succeeded }.compactMap(\.index)
-    completedIndexes = completedIndexes.adding(completed.filter { !isFinished($0) })
+    completedIndexes = completedIndexes.adding(completed.filter { !isIndexFinished($0) })
     guard let limit = spec.backoffLimitPerIndex else { return }
     let last = pods.filter {
       $0.outcome == .failed(.failIndex) || $0.hasFailed && $0.attempts.counted > limit
     }
-    failedIndexes = failedIndexes.adding(last.compactMap(\.index).filter { !isFinished($0) })
+    failedIndexes = failedIndexes.adding(last.compactMap(\.index).filter { !isIndexFinished($0) })
   }
 
   /// Writes the counts. Pods beyond one burst are omitted: they keep their finalizer, and are

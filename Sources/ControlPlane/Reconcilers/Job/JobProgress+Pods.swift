@@ -21,29 +21,29 @@ extension JobProgress {
     countedPods.prefix(PodControl.burst).map { pod in
       pod.isActive
         ? deleteStep(pod.object)
-        : JobTracking.step(setting: false, of: pod.object, guards: [.unchanged(job)])
+        : JobTrackingFinalizer.finalizerUpdateStep(setting: false, of: pod.object, guards: [.unchanged(job)])
     }
   }
 
   /// Adds the finalizer to active pods that lack it, such as adopted ones.
   func addFinalizerSteps() -> [Step] {
-    pods.filter { $0.isActive && !JobTracking.isTracked($0.object) }.prefix(PodControl.burst)
-      .map { JobTracking.step(setting: true, of: $0.object, guards: [.unchanged(job)]) }
+    pods.filter { $0.isActive && !JobTrackingFinalizer.isTracked($0.object) }.prefix(PodControl.burst)
+      .map { JobTrackingFinalizer.finalizerUpdateStep(setting: true, of: $0.object, guards: [.unchanged(job)]) }
   }
 
   /// Deletes excess pods, starting with those that have made the least progress.
   func excessPodDeletions() -> [Step] {
-    func leastAdvanced(_ count: Int, of pods: [StoredObject]) -> [StoredObject] {
-      count > 0 ? DeletionOrder(pods, related: [:], now: now).first(count) : []
+    func leastAdvancedPods(_ count: Int, of pods: [StoredObject]) -> [StoredObject] {
+      count > 0 ? PodDeletionOrder(pods, related: [:], now: now).firstPodsToDelete(count) : []
     }
     var surplus: [StoredObject] = []
     var retained: [StoredObject] = []
     var positionByIndex: [Int64: Int] = [:]
     for pod in pods where pod.isActive {
-      if spec.indexCount != nil, pod.index.map(counts.isFinished) ?? true {
+      if spec.indexCount != nil, pod.index.map(counts.isIndexFinished) ?? true {
         surplus.append(pod.object)
       } else if let position = pod.index.flatMap({ positionByIndex[$0] }) {
-        let duplicates = leastAdvanced(2, of: [retained[position], pod.object])
+        let duplicates = leastAdvancedPods(2, of: [retained[position], pod.object])
         surplus.append(duplicates[0])
         retained[position] = duplicates[1]
       } else {
@@ -51,7 +51,7 @@ extension JobProgress {
         retained.append(pod.object)
       }
     }
-    surplus += leastAdvanced(retained.count - desiredActiveCount, of: retained)
+    surplus += leastAdvancedPods(retained.count - desiredActiveCount, of: retained)
     return surplus.prefix(PodControl.burst).map(deleteStep)
   }
 
@@ -59,13 +59,13 @@ extension JobProgress {
   private func deleteStep(_ pod: StoredObject) -> Step {
     var options = DeleteOptions()
     options.finalizerToRemove = ObjectIndexFields.jobFinalizer
-    var step = PodControl(of: job).delete(pod)
+    var step = PodControl(of: job).deleteStep(pod)
     step.intents = [.delete(pod, options)]
     return step
   }
 
   /// Creates the missing pods. `retryTime` is when the first pod that is still in backoff is due.
-  func createSteps(
+  func podCreationSteps(
     after backoff: JobBackoff, context: inout PlanContext
   ) -> (steps: [Step], retryTime: WallTime?) {
     var unfinished = pods
@@ -82,7 +82,7 @@ extension JobProgress {
     let count = min(missing, control.creationsMax)
     guard let indexCount = spec.indexCount else {
       return (
-        (0..<count).map { _ in control.create(spec.pod(of: job, random: &context.random)) }, nil
+        (0..<count).map { _ in control.createStep(spec.makePod(of: job, random: &context.random)) }, nil
       )
     }
     let usedIndexes = counts.completedIndexes.union(counts.failedIndexes)
@@ -91,17 +91,17 @@ extension JobProgress {
     var waits: [WallTime] = []
     // An index in backoff still counts against the parallelism, which limits the number of retained
     // failed pods.
-    for index in usedIndexes.firstMissing(missing, completions: indexCount)
+    for index in usedIndexes.firstMissingIndexes(missing, completions: indexCount)
     where steps.count < count {
-      let attempts = predecessors[index]?.attempts ?? JobPod.Attempts()
+      let attempts = predecessors[index]?.attempts ?? JobPod.IndexFailureCounts()
       let due = predecessors[index]?.endTime.map {
         JobBackoff.retryTime(after: attempts.total, lastAt: $0)
       }
       if let due, due > now {
         waits.append(due)
       } else {
-        let pod = spec.pod(of: job, index: index, after: attempts, random: &context.random)
-        steps.append(control.create(pod))
+        let pod = spec.makePod(of: job, index: index, after: attempts, random: &context.random)
+        steps.append(control.createStep(pod))
       }
     }
     return (steps, waits.min())

@@ -16,17 +16,17 @@ extension JobProgress {
       if let verdict { setResultConditions(verdict, in: &status) } else {
         setSuspendedCondition(in: &status)
       }
-    return step(writing: status, event: event)
+    return updateStep(writing: status, event: event)
   }
 
   /// Returns the step that updates only the pod counts, for a Job that is being deleted.
-  func countStep() -> Step? {
+  func podCountUpdateStep() -> Step? {
     var status = BatchV1.Job(job).status
     countPods(in: &status)
-    return step(writing: status)
+    return updateStep(writing: status)
   }
 
-  private func step(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil) -> Step? {
+  private func updateStep(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil) -> Step? {
     var updated = BatchV1.Job(job)
     updated.status = status
     if job.isEquivalent(to: updated.json) { return nil }
@@ -49,14 +49,14 @@ extension JobProgress {
   }
 
   /// Sets the interim condition, and the final condition once every pod has stopped and is counted.
-  private func setResultConditions(_ verdict: Verdict, in status: inout BatchV1.JobStatus)
+  private func setResultConditions(_ verdict: FinalResult, in status: inout BatchV1.JobStatus)
     -> PlannedEvent?
   {
     let (reason, message) = (verdict.reason, verdict.message)
     if storedVerdict == nil {
       setCondition(.init(verdict.result.interimCondition, "True", reason, message), &status)
     }
-    if pods.contains(where: { $0.isActive || $0.isTerminating || JobTracking.isTracked($0.object) })
+    if pods.contains(where: { $0.isActive || $0.isTerminating || JobTrackingFinalizer.isTracked($0.object) })
     {
       return nil
     }

@@ -7,42 +7,42 @@ import ReconcilerKit
 /// Decides whether a Job has failed or succeeded. If several reasons apply, failures take
 /// precedence, as in Kubernetes.
 extension JobProgress {
-  struct Verdict {
+  struct FinalResult {
     let result: JobCompletion.Result
     let reason: String
     let message: String
   }
 
   /// The verdict in the stored interim condition. It is final, regardless of later pod changes.
-  var storedVerdict: Verdict? {
+  var storedVerdict: FinalResult? {
     JobCompletion.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]
-      return Verdict(
+      return FinalResult(
         result: result, reason: condition?.reason ?? "", message: condition?.message ?? "")
     }
   }
 
-  var failure: Verdict? {
-    func failed(_ reason: String, _ message: String) -> Verdict {
-      Verdict(result: .failed, reason: reason, message: message)
+  var failure: FinalResult? {
+    func makeFailedResult(_ reason: String, _ message: String) -> FinalResult {
+      FinalResult(result: .failed, reason: reason, message: message)
     }
     for case .failed(.failJob(let message))? in unlisted.map(\.outcome) {
-      return failed("PodFailurePolicy", message)
+      return makeFailedResult("PodFailurePolicy", message)
     }
     if exceedsBackoffLimit {
-      return failed("BackoffLimitExceeded", "Job has reached the specified backoff limit")
+      return makeFailedResult("BackoffLimitExceeded", "Job has reached the specified backoff limit")
     }
     if let deadline, deadline <= now {
-      return failed("DeadlineExceeded", "Job was active longer than specified deadline")
+      return makeFailedResult("DeadlineExceeded", "Job was active longer than specified deadline")
     }
     let failedCount = counts.failedIndexes.count
     if let limit = spec.failedIndexesMax, failedCount > limit {
-      return failed(
+      return makeFailedResult(
         "MaxFailedIndexesExceeded",
         "Job has exceeded the specified maximal number of failed indexes")
     }
     if let count = spec.indexCount, failedCount > 0, failedCount + counts.successCount >= count {
-      return failed("FailedIndexes", "Job has failed indexes")
+      return makeFailedResult("FailedIndexes", "Job has failed indexes")
     }
     return nil
   }
@@ -55,22 +55,22 @@ extension JobProgress {
     return restarts.reduce(0, +) >= max(1, spec.backoffLimit)
   }
 
-  var success: Verdict? {
-    if let index = spec.successRules.firstIndex(where: meets) {
-      return Verdict(
+  var success: FinalResult? {
+    if let index = spec.successRules.firstIndex(where: meetsSuccessRule) {
+      return FinalResult(
         result: .complete, reason: "SuccessPolicy", message: "Matched rules at index \(index)")
     }
     guard counts.successCount >= spec.completions ?? 1, !pods.contains(where: \.isActive) else {
       return nil
     }
-    return Verdict(
+    return FinalResult(
       result: .complete, reason: "CompletionsReached",
       message: "Reached expected number of succeeded pods")
   }
 
   /// Whether a success rule is met. A rule requires specific indexes, a number of indexes, or a
   /// number out of specific ones.
-  private func meets(_ rule: BatchV1.SuccessPolicyRule) -> Bool {
+  private func meetsSuccessRule(_ rule: BatchV1.SuccessPolicyRule) -> Bool {
     let completed = counts.completedIndexes
     guard let count = spec.indexCount, completed.count > 0 else { return false }
     guard let text = rule.succeededIndexes else {

@@ -15,7 +15,7 @@ struct JobProgress {
   /// The pods that have their finalizer and that the stored status does not list.
   let unlisted: [JobPod]
   private(set) var counts: JobPodCounts
-  private(set) var verdict: Verdict?
+  private(set) var verdict: FinalResult?
   /// For each index, the failed pod that is retained until its replacement has inherited its
   /// `attempts`.
   private(set) var predecessors: [Int64: JobPod] = [:]
@@ -30,7 +30,7 @@ struct JobProgress {
     canCreatePods = PodControl(of: job).canCreatePods(in: view)
     pods = view.pods(trackedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
       .map { JobPod($0, of: spec) }
-    let tracked = pods.filter { JobTracking.isTracked($0.object) }
+    let tracked = pods.filter { JobTrackingFinalizer.isTracked($0.object) }
     let stored = JobPodCounts(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
     countedPods = tracked.filter { listed.contains($0.uid) }
@@ -38,7 +38,7 @@ struct JobProgress {
     counts = stored
 
     counts.recordFinishedIndexes(by: unlisted)
-    predecessors = findPredecessors()
+    predecessors = findPreviousPodsByIndex()
     var remaining: [JobPod] = []
     for pod in unlisted {
       if let outcome = pod.outcome, pod.index.flatMap({ predecessors[$0] })?.uid != pod.uid {
@@ -68,13 +68,13 @@ struct JobProgress {
     return startTime?.adding(seconds: seconds)
   }
 
-  private func findPredecessors() -> [Int64: JobPod] {
+  private func findPreviousPodsByIndex() -> [Int64: JobPod] {
     // A terminating namespace deletes its Jobs only after its pods, and rejects replacement pods.
     guard spec.backoffLimitPerIndex != nil, canCreatePods else { return [:] }
     let activeIndexes = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {
-      guard let index = pod.index, !activeIndexes.contains(index), !counts.isFinished(index) else {
+      guard let index = pod.index, !activeIndexes.contains(index), !counts.isIndexFinished(index) else {
         continue
       }
       if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
@@ -88,7 +88,7 @@ struct JobProgress {
     let isOutOfRange = spec.indexCount != nil && pod.index == nil
     if isOutOfRange || outcome == .failed(.ignore) { return countedPods.append(pod) }
     switch (outcome, pod.index) {
-    case (.succeeded, let index?): if stored.isFinished(index) { return countedPods.append(pod) }
+    case (.succeeded, let index?): if stored.isIndexFinished(index) { return countedPods.append(pod) }
     case (.succeeded, nil): counts.succeeded.listed.append(pod.uid)
     case (.failed, _): counts.failed.listed.append(pod.uid)
     }

@@ -26,12 +26,12 @@ public struct JobReconciler: WorkloadController {
     var pods: ArraySlice<StoredObject> = []
     if let new, new.objectKey?.kind == .pod { pods = [new] }
     if let job = old ?? new, job.objectKey?.kind == .job,
-      new?.meta.uid != job.meta.uid || new.map(JobTracking.hasStoppedCounting) == true
+      new?.meta.uid != job.meta.uid || new.map(JobTrackingFinalizer.hasStoppedCountingPods) == true
     {
       pods = view.pods(trackedBy: job.meta.uid)
     }
     return ownerKeys(old: old, new: new, in: view)
-      + pods.filter { JobTracking.isOrphan($0, in: view) }.map { .key($0.key) }
+      + pods.filter { JobTrackingFinalizer.isOrphan($0, in: view) }.map { .key($0.key) }
   }
 
   public func owners(
@@ -43,36 +43,36 @@ public struct JobReconciler: WorkloadController {
     return Array(view.objects(.job, in: new.meta.name))
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     if let job = owner(at: key, in: view) { return plan(for: job, in: view, context: &context) }
     context.savedState = nil
     guard case .key(.object(let key)) = key, key.kind == .pod, let pod = view[key],
-      JobTracking.isOrphan(pod, in: view)
+      JobTrackingFinalizer.isOrphan(pod, in: view)
     else { return .nothing }
-    return Plan([JobTracking.release(orphan: pod, in: view)])
+    return ReconcilePlan([JobTrackingFinalizer.removeFinalizerStep(orphan: pod, in: view)])
   }
 
-  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
+  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
   {
     let saved = context.savedState.take() as? JobBackoff
     guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
-    if job.meta.isBeingDeleted { return Plan(progress.countStep().map { [$0] } ?? []) }
+    if job.meta.isBeingDeleted { return ReconcilePlan(progress.podCountUpdateStep().map { [$0] } ?? []) }
     var backoff = JobBackoff(jobUID: job.meta.uid)
     if let saved, saved.jobUID == backoff.jobUID { backoff = saved }
-    backoff.observe(progress.unlisted, now: context.now)
+    backoff.recordFinishedPods(progress.unlisted, now: context.now)
     context.savedState = backoff
 
     let claimed = ControllerRefManager(
       .pod, by: job, matching: progress.spec.selector, in: view,
       controlled: progress.pods.map(\.object), where: \.isActivePod)
     let changes = claimed.steps.isEmpty ? progress.addFinalizerSteps() : claimed.steps
-    guard changes.isEmpty else { return .burst(of: changes) }
+    guard changes.isEmpty else { return .limitedToBurst(of: changes) }
     // The status must record the reason before any pod is stopped for a verdict or loses its
     // finalizer.
     if progress.verdict != nil && progress.storedVerdict == nil
       || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {
-      return Plan(progress.statusStep().map { [$0] } ?? [])
+      return ReconcilePlan(progress.statusStep().map { [$0] } ?? [])
     }
     var steps = progress.finalizerRemovalSteps()
     var wakeTimes: [WallTime?] = []
@@ -81,30 +81,30 @@ public struct JobReconciler: WorkloadController {
       steps += deletions
       wakeTimes.append(progress.deadline)
       if deletions.isEmpty, progress.canCreatePods {
-        let creations = progress.createSteps(after: backoff, context: &context)
-        steps += PodControl(of: job).droppingUnselected(
+        let creations = progress.podCreationSteps(after: backoff, context: &context)
+        steps += PodControl(of: job).droppingUnselectedCreations(
           creations.steps, by: progress.spec.selector, in: view)
         wakeTimes.append(creations.retryTime)
       }
     }
-    guard steps.isEmpty else { return .burst(of: steps) }
-    return Plan(
+    guard steps.isEmpty else { return .limitedToBurst(of: steps) }
+    return ReconcilePlan(
       progress.statusStep().map { [$0] } ?? [],
-      requeueAfter: wakeTimes.compactMap(\.self).min().map(context.wait(until:)))
+      requeueAfter: wakeTimes.compactMap(\.self).min().map(context.cappedDelay(until:)))
   }
 
   /// Reports a rejected pod. The status is written anyway, so that the deadline starts.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let job = owner(at: key, in: view), !job.meta.isBeingDeleted,
       let progress = Self.progress(of: job, in: view, now: context.now)
     else { return .nothing }
-    let warning = PodControl(of: job).failure(rejection)
-    if let status = progress.statusStep() { return Plan([status, Step([], event: warning)]) }
+    let warning = PodControl(of: job).rejectionEvent(rejection)
+    if let status = progress.statusStep() { return ReconcilePlan([status, Step([], event: warning)]) }
     // Each attempt uses a new pod name, so the message alone would always look new.
     return warning.isUnrecorded(in: view, ignoringMessage: true)
-      ? Plan([Step([], event: warning)]) : .nothing
+      ? ReconcilePlan([Step([], event: warning)]) : .nothing
   }
 
   /// Returns nil for a Job that is finished, invalid or managed by another controller.

@@ -14,30 +14,30 @@ extension JobSpec {
     }
   }
 
-  func pod(of job: StoredObject, random: inout PRNG) -> CoreV1.Pod {
-    let name = ObjectNames.generated("\(job.meta.name)-", &random)
-    return JobTracking.setting(true, in: template.pod(named: name, of: job))
+  func makePod(of job: StoredObject, random: inout PRNG) -> CoreV1.Pod {
+    let name = ObjectNames.generateName("\(job.meta.name)-", &random)
+    return JobTrackingFinalizer.settingTracked(true, in: template.makePod(named: name, of: job))
   }
 
   /// Returns a pod that has its index in its name, hostname, labels and environment.
-  func pod(
-    of job: StoredObject, index: Int64, after attempts: JobPod.Attempts, random: inout PRNG
+  func makePod(
+    of job: StoredObject, index: Int64, after attempts: JobPod.IndexFailureCounts, random: inout PRNG
   ) -> CoreV1.Pod {
     let labels = [JobPod.indexKey: String(index)]
     var annotations = labels
     if backoffLimitPerIndex != nil {
-      annotations[JobPod.Attempts.countedKey] = String(attempts.counted)
-      if attempts.ignored > 0 { annotations[JobPod.Attempts.ignoredKey] = String(attempts.ignored) }
+      annotations[JobPod.IndexFailureCounts.countedKey] = String(attempts.counted)
+      if attempts.ignored > 0 { annotations[JobPod.IndexFailureCounts.ignoredKey] = String(attempts.ignored) }
     }
     let suffix = "-\(index)-"
     let prefix = String(job.meta.name.prefix(Self.prefixBytesMax - suffix.count)) + suffix
-    var pod = template.pod(
-      named: ObjectNames.generated(prefix, &random), of: job, generateName: prefix, labels: labels,
+    var pod = template.makePod(
+      named: ObjectNames.generateName(prefix, &random), of: job, generateName: prefix, labels: labels,
       annotations: annotations)
     pod.spec.hostname = "\(job.meta.name)-\(index)"
     pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)
     pod.spec.containers = pod.spec.containers.map(Self.withIndexVariable)
-    return JobTracking.setting(true, in: pod)
+    return JobTrackingFinalizer.settingTracked(true, in: pod)
   }
 
   private static func withIndexVariable(_ container: CoreV1.Container) -> CoreV1.Container {

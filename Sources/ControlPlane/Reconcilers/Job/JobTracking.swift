@@ -4,23 +4,23 @@ import ReconcilerKit
 
 /// Manages the finalizer that retains a pod until its Job has counted it, and removes it from
 /// orphans: pods that no Job will count.
-enum JobTracking {
+enum JobTrackingFinalizer {
   static func isTracked(_ pod: StoredObject) -> Bool {
     pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
   }
 
-  static func setting(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
+  static func settingTracked(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
     let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
     pod.metadata.finalizers = others + (isTracked ? [ObjectIndexFields.jobFinalizer] : [])
     return pod
   }
 
-  static func step(setting isTracked: Bool, of pod: StoredObject, guards: [Guard]) -> Step {
-    Step([.update(from: pod, to: setting(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
+  static func finalizerUpdateStep(setting isTracked: Bool, of pod: StoredObject, guards: [Guard]) -> Step {
+    Step([.update(from: pod, to: settingTracked(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
   }
 
-  static func hasStoppedCounting(_ job: StoredObject) -> Bool {
+  static func hasStoppedCountingPods(_ job: StoredObject) -> Bool {
     job.meta.isBeingDeleted || JobCompletion(job) != nil
   }
 
@@ -29,21 +29,21 @@ enum JobTracking {
   static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
-      return hasStoppedCounting(job) && !JobSpec.isManagedElsewhere(job)
+      return hasStoppedCountingPods(job) && !JobSpec.isManagedElsewhere(job)
     }
     // Operators for other kinds of batch workloads use the same finalizer.
     guard let owner = pod.meta.controller else { return true }
-    return Kind.stored(apiVersion: owner.apiVersion, name: owner.kind) != nil
+    return Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
   /// Removes the finalizer from an orphan. The step compares the Job's key, because the view may
   /// not have the Job yet.
-  static func release(orphan pod: StoredObject, in view: ClusterView) -> Step {
+  static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> Step {
     var guards: [Guard] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {
       let key = StoreKey.object(ObjectKey(.job, namespace: own.namespace, name: owner.name))
       guards = [view[key].map(Guard.exists) ?? .absent(key)]
     }
-    return step(setting: false, of: pod, guards: guards)
+    return finalizerUpdateStep(setting: false, of: pod, guards: guards)
   }
 }

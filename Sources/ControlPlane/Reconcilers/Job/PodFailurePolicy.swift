@@ -14,7 +14,7 @@ struct PodFailurePolicy {
 
   func action(for pod: StoredObject) -> Action {
     for (index, rule) in rules.enumerated() {
-      guard let finding = Self.exitCode(of: pod, rule) ?? Self.condition(of: pod, rule) else {
+      guard let finding = Self.exitCodeMatchMessage(of: pod, rule) ?? Self.conditionMatchMessage(of: pod, rule) else {
         continue
       }
       switch rule.action {
@@ -27,11 +27,11 @@ struct PodFailurePolicy {
     return .count
   }
 
-  private static func exitCode(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+  private static func exitCodeMatchMessage(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {
     guard let codes = rule.onExitCodes else { return nil }
-    for container in JobPod.containers(of: pod) {
+    for container in JobPod.containerStatuses(of: pod) {
       let name = container.name
       guard let code = container.state.terminated?.exitCode, code != 0,
         name == codes.containerName ?? name, codes.values.contains(code) == (codes.operator == "In")
@@ -42,7 +42,7 @@ struct PodFailurePolicy {
     return nil
   }
 
-  private static func condition(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+  private static func conditionMatchMessage(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
     -> String?
   {
     let patterns = rule.onPodConditions

@@ -12,7 +12,7 @@ struct APIServerEndpoints {
   private static let skipLabel = EndpointsMirror.skipLabel
   private static var service: ObjectKey { KubernetesServiceReconciler.key }
 
-  private struct Group {
+  private struct PortGroup {
     let port: Int64
     var servers: [ServerAddress]
   }
@@ -24,24 +24,24 @@ struct APIServerEndpoints {
 
   private let view: ClusterView
   /// In the order in which the servers were configured.
-  private var groups: [Group] = []
+  private var groups: [PortGroup] = []
 
   init(_ endpoints: [APIServerInfo.Endpoint], in view: ClusterView) {
     self.view = view
     for endpoint in endpoints {
       let isLoopback = endpoint.address.hasPrefix("127.") || endpoint.address == "::1"
-      let node = isLoopback ? Self.node(at: endpoint.address, in: view) : nil
+      let node = isLoopback ? Self.nodeName(at: endpoint.address, in: view) : nil
       guard !isLoopback || node != nil else { continue }
       let server = ServerAddress(address: endpoint.address, node: node)
       if let known = groups.firstIndex(where: { $0.port == endpoint.port }) {
         groups[known].servers.append(server)
       } else {
-        groups.append(Group(port: endpoint.port, servers: [server]))
+        groups.append(PortGroup(port: endpoint.port, servers: [server]))
       }
     }
   }
 
-  private static func node(at address: String, in view: ClusterView) -> String? {
+  private static func nodeName(at address: String, in view: ClusterView) -> String? {
     let node = view.objects(.node).first { node in
       CoreV1.Node(node).status.addresses.contains {
         $0.type == "InternalIP" && $0.address == address
@@ -51,7 +51,7 @@ struct APIServerEndpoints {
   }
 
   /// Returns whether a slice was written by this type, based on its name.
-  static func isOwn(_ slice: StoredObject) -> Bool {
+  static func isManagedSlice(_ slice: StoredObject) -> Bool {
     guard let key = slice.objectKey, key.namespace == service.namespace else { return false }
     if key.name == service.name { return true }
     let isNumbered =
@@ -65,22 +65,22 @@ struct APIServerEndpoints {
     guard !groups.isEmpty else { return [] }
     let namespace = Self.service.namespace
     let endpoints = ObjectKey(.endpoints, namespace: namespace, name: Self.service.name)
-    var steps = [step(endpoints, (Self.skipLabel, "true"), ["subsets": subsets])]
+    var steps = [syncObjectStep(endpoints, (Self.skipLabel, "true"), ["subsets": subsets])]
     var names: Set<String> = []
     for (index, group) in groups.enumerated() {
       let name = index == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
       names.insert(name)
       let key = ObjectKey(.endpointSlice, namespace: namespace, name: name)
-      steps.append(step(key, (Self.serviceLabel, Self.service.name), Self.slice(group)))
+      steps.append(syncObjectStep(key, (Self.serviceLabel, Self.service.name), Self.sliceFields(group)))
     }
     let leftovers = view.objects(.endpointSlice, in: namespace).filter {
-      Self.isOwn($0) && !names.contains($0.meta.name) && !$0.meta.isBeingDeleted
+      Self.isManagedSlice($0) && !names.contains($0.meta.name) && !$0.meta.isBeingDeleted
     }
     return steps.compactMap { $0 } + leftovers.map { Step([.delete($0, DeleteOptions())]) }
   }
 
   /// Returns nil if the object is up to date.
-  private func step(
+  private func syncObjectStep(
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>
   ) -> Step? {
@@ -104,13 +104,13 @@ struct APIServerEndpoints {
         let addresses = group.servers.map { server in
           CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (server.address, server.node) }.value
         }
-        return ["addresses": .array(addresses), "ports": [Self.port(group)]]
+        return ["addresses": .array(addresses), "ports": [Self.portJSON(group)]]
       })
   }
 
   /// The address family is that of the first server, since servers on one port are configured
   /// alike.
-  private static func slice(_ group: Group) -> KeyValuePairs<String, JSONValue> {
+  private static func sliceFields(_ group: PortGroup) -> KeyValuePairs<String, JSONValue> {
     let isIPv6 = group.servers.first?.address.contains(":") == true
     let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map {
       server in
@@ -120,11 +120,11 @@ struct APIServerEndpoints {
     }
     return [
       "addressType": isIPv6 ? "IPv6" : "IPv4", "endpoints": .array(endpoints),
-      "ports": [port(group)],
+      "ports": [portJSON(group)],
     ]
   }
 
-  private static func port(_ group: Group) -> JSONValue {
+  private static func portJSON(_ group: PortGroup) -> JSONValue {
     ["name": "https", "port": .number(group.port), "protocol": "TCP"]
   }
 }

@@ -9,7 +9,7 @@ public import Registry
 public struct KubernetesServiceReconciler: Reconciler {
   public let name = "kubernetes-service"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.endpoints), .objects(.endpointSlice), .objects(.namespace), .objects(.node),
     .objects(.service),
   ]
@@ -37,7 +37,7 @@ public struct KubernetesServiceReconciler: Reconciler {
       switch key.kind {
       case .namespace: key.name == Self.key.namespace
       case .service, .endpoints: key.namespace == Self.key.namespace && key.name == Self.key.name
-      case .endpointSlice: APIServerEndpoints.isOwn(object)
+      case .endpointSlice: APIServerEndpoints.isManagedSlice(object)
       case .node:
         old.map { CoreV1.Node($0).status.addresses } != new.map { CoreV1.Node($0).status.addresses }
       default: false
@@ -47,13 +47,13 @@ public struct KubernetesServiceReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let namespace = view[ObjectKey(.namespace, name: Self.key.namespace)],
       !namespace.meta.isBeingDeleted
     else { return .nothing }
     var steps = APIServerEndpoints(endpoints, in: view).steps
     if view[Self.key] == nil { steps.insert(Step([.create(.service, service)]), at: 0) }
-    return Plan(steps, order: .independent)
+    return ReconcilePlan(steps, order: .independent)
   }
 
   private var service: JSONObject {

@@ -5,22 +5,22 @@ import ReconcilerKit
 
 /// Maintains the record of one load balancer address: it selects the nodes that announce the
 /// address, and deletes the record when the Service no longer has the address.
-enum Announcers {
-  static func plan(_ name: String, in view: ClusterView) -> Plan {
+enum AddressAnnouncerPlanner {
+  static func planAddressRecord(_ name: String, in view: ClusterView) -> ReconcilePlan {
     guard let stored = view[.balancer(name)] else { return .nothing }
     guard let address = IPAddress(name), let record = BalancerRecord(stored.json) else {
-      return Plan([Step([.remove(stored)])])
+      return ReconcilePlan([Step([.remove(stored)])])
     }
     let owner = StoreKey.object(ObjectKey(balanced: record.service))
     guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
       // The view may have the record before it has the status that was written with it.
       let unchanged = view[owner].map(Guard.unchanged) ?? .absent(owner)
-      return Plan([Step([.remove(stored)], guards: [unchanged])])
+      return ReconcilePlan([Step([.remove(stored)], guards: [unchanged])])
     }
     var updated = record
     updated.selectNodes(address, among: eligibleNodes(to: address, of: service, in: view))
     return updated == record
-      ? .nothing : Plan([Step([.put(stored.key, updated.json, from: stored)])])
+      ? .nothing : ReconcilePlan([Step([.put(stored.key, updated.json, from: stored)])])
   }
 
   static func eligibleNodes(

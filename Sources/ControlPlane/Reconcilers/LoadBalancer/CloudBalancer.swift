@@ -13,7 +13,7 @@ import ReconcilerKit
 /// balancer is named after the Service's uid, so calls are idempotent. Every call is recorded
 /// before it is made. A leader that finds another leader's call in flight waits for its timeout, so
 /// that a late `ensure` cannot undo a `delete`.
-struct CloudBalancer {
+struct CloudBalancerPlanner {
   private let name: String
   private let key: StoreKey
   private let settings: BalancerSettings
@@ -28,7 +28,7 @@ struct CloudBalancer {
 
   private enum SavedState {
     /// This leader has recorded the call in the store.
-    case calling(ProviderCall)
+    case calling(CloudProviderCall)
     case pausing(until: WallTime)
   }
 
@@ -43,8 +43,8 @@ struct CloudBalancer {
     record = CloudBalancerRecord(view[key]?.json ?? JSONObject())
   }
 
-  func plan(_ context: inout PlanContext) -> Plan {
-    guard service != nil || view[key] != nil else { return removeFinalizer() }
+  func plan(_ context: inout PlanContext) -> ReconcilePlan {
+    guard service != nil || view[key] != nil else { return planFinalizerRemoval() }
     guard let program = settings.provider else {
       guard let service = service ?? terminatingService else { return .nothing }
       let message = "the controller manager was started without --load-balancer-provider"
@@ -59,33 +59,33 @@ struct CloudBalancer {
             timeout: settings.providerTimeout))
       }
       context.savedState = nil
-      return recordOutcome(call, outcome)
+      return planOutcomeUpdate(call, outcome)
     }
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
-      return addFinalizer(object)
+      return planAddingFinalizer(object)
     }
     // A Service must not be treated as deleted just because the view does not have it yet.
     if let written = view[key]?.modRevision, view.syncedRevision < written {
       return .waiting(for: written)
     }
-    let call = service.map { ProviderCall(ensuring: $0, in: view) } ?? .delete
+    let call = service.map { CloudProviderCall(ensuring: $0, in: view) } ?? .delete
     let reported = record.failure == nil ? service : service ?? terminatingService
     let ingress = record.ingress.map(CoreV1.LoadBalancerIngress.init(value:))
     var plan = reported?.planStatus(ingress, state, at: context.now) ?? .nothing
     guard record.isInFlight || record.failure != nil || record.input != call.input else {
       return plan
     }
-    plan.requeueAfter = pause(before: call, &context)
+    plan.requeueAfter = remainingDelay(before: call, &context)
     guard plan.requeueAfter == nil else { return plan }
     context.savedState = SavedState.calling(call)
     var started = record
     (started.calls, started.input, started.isInFlight) = (record.calls &+ 1, call.input, true)
     let guards = object.map { [Guard.unchanged($0)] } ?? []
-    return Plan([Step([.put(key, started.json, from: view[key])], guards: guards)])
+    return ReconcilePlan([Step([.put(key, started.json, from: view[key])], guards: guards)])
   }
 
   /// Returns the remaining delay before a call, or nil if it may be made now.
-  private func pause(before call: ProviderCall, _ context: inout PlanContext) -> Duration? {
+  private func remainingDelay(before call: CloudProviderCall, _ context: inout PlanContext) -> Duration? {
     guard record.isInFlight || record.input == call.input else { return nil }
     if case .pausing(let deadline)? = context.savedState as? SavedState {
       return deadline > context.now
@@ -100,13 +100,13 @@ struct CloudBalancer {
     return pause
   }
 
-  private func recordOutcome(_ call: ProviderCall, _ outcome: ExternalCall.Outcome) -> Plan {
+  private func planOutcomeUpdate(_ call: CloudProviderCall, _ outcome: ExternalCall.Outcome) -> ReconcilePlan {
     var finished = record
     finished.isInFlight = false
     do {
-      finished.ingress = try call.ingress(after: outcome)
+      finished.ingress = try call.parseIngressEntries(after: outcome)
       (finished.failure, finished.failures) = (nil, 0)
-      if call == .delete, let stored = view[key] { return Plan([Step([.remove(stored)])]) }
+      if call == .delete, let stored = view[key] { return ReconcilePlan([Step([.remove(stored)])]) }
     } catch {
       finished.failure =
         "the provider failed to \(call.verb) load balancer \(name): \(error.reason)"
@@ -118,7 +118,7 @@ struct CloudBalancer {
       step.event = PlannedEvent(
         regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)
     }
-    return Plan([step])
+    return ReconcilePlan([step])
   }
 
   /// The Service, if it is being deleted and waits for the deletion of its load balancer.
@@ -141,14 +141,14 @@ struct CloudBalancer {
 
   // MARK: - Finalizer
 
-  private func addFinalizer(_ object: StoredObject) -> Plan {
+  private func planAddingFinalizer(_ object: StoredObject) -> ReconcilePlan {
     var updated = AnyKind.Object(object)
     updated.metadata.finalizers.append(Self.finalizer)
-    return Plan([Step([.update(from: object, to: updated.json)])])
+    return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
   }
 
-  private func removeFinalizer() -> Plan {
+  private func planFinalizerRemoval() -> ReconcilePlan {
     guard let object, object.meta.finalizers.contains(Self.finalizer) else { return .nothing }
-    return Plan([Step([.removingFinalizer(object, named: Self.finalizer)], guards: [.absent(key)])])
+    return ReconcilePlan([Step([.removingFinalizer(object, named: Self.finalizer)], guards: [.absent(key)])])
   }
 }

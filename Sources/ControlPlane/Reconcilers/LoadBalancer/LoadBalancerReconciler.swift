@@ -14,7 +14,7 @@ public import ReconcilerKit
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.service), .objects(.node), .objects(.configMap), .nodes, .network, .allocations,
   ]
   private let settings: BalancerSettings
@@ -23,32 +23,32 @@ public struct LoadBalancerReconciler: Reconciler {
     self.settings = settings
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     switch key {
     case .key(.object(let key)):
       guard let service = LoadBalancerService(view[key]) else {
-        return Self.removeCondition(view[key])
+        return Self.planConditionRemoval(view[key])
       }
       guard service.balancerClass(settings, in: view) == .local else { return .nothing }
       if settings.usesNodes, !service.hasPoolAddress(in: view) {
-        return NodeAssignment(service: service, view: view).plan(at: context.now)
+        return NodeAddressAssignment(service: service, view: view).plan(at: context.now)
       }
-      return PoolAssignment(service: service, pool: settings.pool, view: view).plan(at: context.now)
-    case .key(.balancer(let address)): return Announcers.plan(address, in: view)
+      return PoolAddressAssignment(service: service, pool: settings.pool, view: view).plan(at: context.now)
+    case .key(.balancer(let address)): return AddressAnnouncerPlanner.planAddressRecord(address, in: view)
     case .key(.allocation(.cloudBalancer, let uid)):
-      return CloudBalancer(uid: uid, settings: settings, view: view).plan(&context)
+      return CloudBalancerPlanner(uid: uid, settings: settings, view: view).plan(&context)
     default: return .nothing
     }
   }
 
-  private static func removeCondition(_ service: StoredObject?) -> Plan {
+  private static func planConditionRemoval(_ service: StoredObject?) -> ReconcilePlan {
     guard let service else { return .nothing }
     var updated = CoreV1.Service(service)
     guard updated.status.conditions[LoadBalancerService.conditionType] != nil else {
       return .nothing
     }
     updated.status.conditions.remove(LoadBalancerService.conditionType)
-    return Plan([Step([.updateStatus(from: service, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: service, to: updated.json)])])
   }
 
   // MARK: - Watched changes
@@ -59,12 +59,12 @@ public struct LoadBalancerReconciler: Reconciler {
     guard let changed = new ?? old else { return [] }
     let keys: [StoreKey] =
       switch changed.key {
-      case .object(let key) where key.kind == .service: Self.keys(of: old) + Self.keys(of: new)
-      case .object(let key) where key.kind == .node: self.keys(ofNode: key.name, old, new, view)
-      case .actualBalancer: Self.keys(ofReport: old, new, view)
-      case .record(.endpoints(let name, _)): Self.keys(ofEndpoints: name, view)
+      case .object(let key) where key.kind == .service: Self.affectedServiceKeys(of: old) + Self.affectedServiceKeys(of: new)
+      case .object(let key) where key.kind == .node: self.affectedStoreKeys(ofNode: key.name, old, new, view)
+      case .actualBalancer: Self.affectedStoreKeys(ofReport: old, new, view)
+      case .record(.endpoints(let name, _)): Self.affectedStoreKeys(ofEndpoints: name, view)
       case .balancer:
-        [changed.key] + Self.services(affectedBy: changed, isDeleted: new == nil, view)
+        [changed.key] + Self.serviceKeys(affectedBy: changed, isDeleted: new == nil, view)
       case .allocation(.cloudBalancer, _): [changed.key]
       default: []
       }
@@ -77,53 +77,53 @@ public struct LoadBalancerReconciler: Reconciler {
     case .object(let key)? where key.kind == .node:
       old?.node?.isReady != new?.node?.isReady
         || old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
-    case .object(let key)? where key.kind == .configMap: ReservedPorts.isList(key)
+    case .object(let key)? where key.kind == .configMap: ReservedPorts.isReservationConfigMap(key)
     case .desiredIngress?: old?.json["ports"] != new?.json["ports"]
     default: LoadBalancerService(old) != nil || LoadBalancerService(new) != nil
     }
   }
 
-  private static func keys(of object: StoredObject?) -> [StoreKey] {
+  private static func affectedServiceKeys(of object: StoredObject?) -> [StoreKey] {
     guard let object else { return [] }
     let service = LoadBalancerService(object)
     guard
-      service != nil || object.meta.finalizers.contains(CloudBalancer.finalizer)
+      service != nil || object.meta.finalizers.contains(CloudBalancerPlanner.finalizer)
         || CoreV1.Service(object).status.conditions[LoadBalancerService.conditionType] != nil
     else { return [] }
     return [object.key, .allocation(.cloudBalancer, name: object.meta.uid)]
       + (service?.addresses ?? []).map { .balancer("\($0)") }
   }
 
-  private static func keys(ofEndpoints name: ServiceName, _ view: ClusterView) -> [StoreKey] {
+  private static func affectedStoreKeys(ofEndpoints name: ServiceName, _ view: ClusterView) -> [StoreKey] {
     guard let service = LoadBalancerService(view[ObjectKey(balanced: name)]), service.isLocal else {
       return []
     }
-    return keys(of: service.object)
+    return affectedServiceKeys(of: service.object)
   }
 
-  private func keys(
+  private func affectedStoreKeys(
     ofNode name: String, _ old: StoredObject?, _ new: StoredObject?, _ view: ClusterView
   ) -> [StoreKey] {
     guard settings.provider != nil || view[.actualBalancer(name)] != nil,
       old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
     else { return [] }
-    return view.objects(.service).flatMap { Self.keys(of: $0) }
+    return view.objects(.service).flatMap { Self.affectedServiceKeys(of: $0) }
   }
 
-  private static func keys(
+  private static func affectedStoreKeys(
     ofReport old: StoredObject?, _ new: StoredObject?, _ view: ClusterView
   ) -> [StoreKey] {
     let before = BalancerReport(old?.json ?? JSONObject())
     let after = BalancerReport(new?.json ?? JSONObject())
     guard before.networks == after.networks, before.bgpFamilies == after.bgpFamilies else {
-      return view.objects(.service).flatMap { keys(of: $0) }
+      return view.objects(.service).flatMap { affectedServiceKeys(of: $0) }
     }
     return after.held.filter { before.held[$0] != $1 }.keys.sorted().map { .balancer("\($0)") }
   }
 
   /// Returns the Services that a record affects. A released address affects every Service that may
   /// be waiting for one.
-  private static func services(
+  private static func serviceKeys(
     affectedBy record: StoredObject, isDeleted: Bool, _ view: ClusterView
   ) -> [StoreKey] {
     guard !isDeleted else {

@@ -30,10 +30,10 @@ struct LoadBalancerService {
   var addresses: [IPAddress] { ingress.compactMap { IPAddress($0.ip) } }
   var conditions: [Condition] { CoreV1.Service(object).status.conditions }
   /// Whether the Service currently uses the nodes' addresses.
-  var usesNodes: Bool { conditions[Self.conditionType]?.reason == NodeAssignment.reason }
+  var usesNodes: Bool { conditions[Self.conditionType]?.reason == NodeAddressAssignment.reason }
 
   func hasPoolAddress(in view: ClusterView) -> Bool {
-    addresses.contains { view.balancer(at: $0)?.service == name }
+    addresses.contains { view.balancerRecord(at: $0)?.service == name }
   }
 
   var isLocal: Bool { spec.externalTrafficPolicy == "Local" }
@@ -46,7 +46,7 @@ struct LoadBalancerService {
   /// its current load balancer, so that changing flags does not change its address.
   func balancerClass(_ settings: BalancerSettings, in view: ClusterView) -> BalancerClass? {
     if let named = spec.loadBalancerClass { return BalancerClass(rawValue: named) }
-    if object.meta.finalizers.contains(CloudBalancer.finalizer) { return .cloud }
+    if object.meta.finalizers.contains(CloudBalancerPlanner.finalizer) { return .cloud }
     if hasPoolAddress(in: view) { return .local }
     if settings.provider != nil { return .cloud }
     return settings.pool.isEmpty && !settings.usesNodes && !usesNodes ? nil : .local
@@ -55,9 +55,9 @@ struct LoadBalancerService {
   /// Plans the status update, together with `intents`. A change of the condition also records an
   /// Event.
   func planStatus(
-    _ ingress: [CoreV1.LoadBalancerIngress], _ state: Condition, with intents: [Intent] = [],
+    _ ingress: [CoreV1.LoadBalancerIngress], _ state: Condition, with intents: [WriteIntent] = [],
     at now: WallTime
-  ) -> Plan {
+  ) -> ReconcilePlan {
     var updated = CoreV1.Service(object)
     updated.status.loadBalancer.ingress = ingress
     updated.status.conditions.set(state, at: now)
@@ -68,7 +68,7 @@ struct LoadBalancerService {
         regarding: object, type: state.status == "False" ? .warning : .normal,
         reason: state.reason, message: state.message)
     }
-    return Plan([step])
+    return ReconcilePlan([step])
   }
 }
 
@@ -87,7 +87,7 @@ extension Condition {
 }
 
 extension ClusterView {
-  func balancer(at address: IPAddress) -> BalancerRecord? {
+  func balancerRecord(at address: IPAddress) -> BalancerRecord? {
     self[.balancer("\(address)")].flatMap { BalancerRecord($0.json) }
   }
 }

@@ -5,13 +5,13 @@ import Objects
 import ReconcilerKit
 
 /// Assigns the nodes' addresses to a Service. The Service proxies then forward its ports on them.
-struct NodeAssignment {
+struct NodeAddressAssignment {
   let service: LoadBalancerService
   let view: ClusterView
 
-  func plan(at now: WallTime) -> Plan {
+  func plan(at now: WallTime) -> ReconcilePlan {
     let used = usedPorts
-    for port in Self.ports(of: service) {
+    for port in Self.portKeys(of: service) {
       guard let user = used[port] else { continue }
       return service.planStatus(
         [],
@@ -19,7 +19,7 @@ struct NodeAssignment {
           "PortInUse", "port \(port) of the nodes is used by \(user); choose another port"), at: now
       )
     }
-    let serving = Set(Announcers.endpoints(of: service.name, in: view).compactMap(\.node))
+    let serving = Set(AddressAnnouncerPlanner.endpoints(of: service.name, in: view).compactMap(\.node))
     let nodes = view.objects(.node).filter { $0.node?.isReady == true }.compactMap(
       BalancerNode.init
     )
@@ -42,7 +42,7 @@ struct NodeAssignment {
 
   static let reason = "NodeAddresses"
 
-  private static func ports(of service: LoadBalancerService) -> [String] {
+  private static func portKeys(of service: LoadBalancerService) -> [String] {
     service.spec.ports.map { "\($0.port)/\($0.protocol.isEmpty ? "TCP" : $0.protocol)" }
   }
 
@@ -52,8 +52,8 @@ struct NodeAssignment {
     var used: [String: String] = [:]
     for other in view.members(of: .loadBalancers).compactMap(LoadBalancerService.init)
     where other.object.createRevision < service.object.createRevision && other.usesNodes {
-      for port in Self.ports(of: other) { used[port] = "the Service \(other.name)" }
+      for port in Self.portKeys(of: other) { used[port] = "the Service \(other.name)" }
     }
-    return used.merging(ReservedPorts.users(in: view)) { $1 }
+    return used.merging(ReservedPorts.ownersByPort(in: view)) { $1 }
   }
 }

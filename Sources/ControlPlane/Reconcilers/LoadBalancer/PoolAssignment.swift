@@ -8,7 +8,7 @@ import ReconcilerKit
 ///
 /// An address is allocated by creating its record, in the transaction that writes it to the
 /// Service's status. Two Services therefore never share an address, and a crash never leaks one.
-struct PoolAssignment {
+struct PoolAddressAssignment {
   let service: LoadBalancerService
   let pool: AddressPool
   let view: ClusterView
@@ -19,43 +19,43 @@ struct PoolAssignment {
     init(_ reason: String, _ message: String) { state = .balancerFailed(reason, message) }
   }
 
-  func plan(at now: WallTime) -> Plan {
+  func plan(at now: WallTime) -> ReconcilePlan {
     var addresses: [IPAddress] = []
     var failures: [AllocationFailure] = []
     for family in families {
       do {
-        addresses.append(try address(of: family))
+        addresses.append(try chooseAddress(of: family))
       } catch {
         failures.append(error)
         // An invalid `loadBalancerIP` must not make a Service lose its current address.
         if let current = currentAddress(family) { addresses.append(current) }
       }
     }
-    let records = addresses.map { (address: $0, record: view.balancer(at: $0) ?? newRecord($0)) }
-    let claims: [Intent] = records.filter { view.balancer(at: $0.address) == nil }.map {
+    let records = addresses.map { (address: $0, record: view.balancerRecord(at: $0) ?? newRecord($0)) }
+    let claims: [WriteIntent] = records.filter { view.balancerRecord(at: $0.address) == nil }.map {
       .put(.balancer("\($0.address)"), $0.record.json, from: nil)
     }
     let ingress = addresses.map { address in
       CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
     }
     return service.planStatus(
-      ingress, failures.first?.state ?? state(of: records), with: claims, at: now)
+      ingress, failures.first?.state ?? readyCondition(of: records), with: claims, at: now)
   }
 
   /// The families to allocate. A PreferDualStack Service gets only those that the pool has.
   private var families: [IPFamily] {
-    let offered = service.families.filter { pool.has($0) || currentAddress($0) != nil }
+    let offered = service.families.filter { pool.hasAddresses($0) || currentAddress($0) != nil }
     return service.spec.ipFamilyPolicy == "PreferDualStack" && !offered.isEmpty
       ? offered : service.families
   }
 
   private func currentAddress(_ family: IPFamily) -> IPAddress? {
     service.addresses.first {
-      $0.family == family && view.balancer(at: $0)?.service == service.name
+      $0.family == family && view.balancerRecord(at: $0)?.service == service.name
     }
   }
 
-  private func address(of family: IPFamily) throws(AllocationFailure) -> IPAddress {
+  private func chooseAddress(of family: IPFamily) throws(AllocationFailure) -> IPAddress {
     if let requestedAddress = try requestedAddress(), requestedAddress.family == family {
       guard requestedAddress != currentAddress(family),
         let unavailableReason = unavailableReason(to: requestedAddress)
@@ -68,11 +68,11 @@ struct PoolAssignment {
     if let existing = service.addresses.first(of: family), unavailableReason(to: existing) == nil {
       return existing
     }
-    guard pool.has(family) else {
+    guard pool.hasAddresses(family) else {
       throw AllocationFailure("NoPool", "the load balancer pool has no \(family) addresses")
     }
     let seed = CRC32C.checksum(Bytes("\(service.name)"))
-    guard let free = pool.pick(family, seed: seed, isFree: { unavailableReason(to: $0) == nil })
+    guard let free = pool.pickFreeAddress(family, seed: seed, isFree: { unavailableReason(to: $0) == nil })
     else {
       throw AllocationFailure(
         "PoolExhausted", "every \(family) address in the load balancer pool is in use")
@@ -95,7 +95,7 @@ struct PoolAssignment {
   private func unavailableReason(to address: IPAddress) -> String? {
     guard pool.contains(address) else { return "is not in the load balancer pool" }
     // Even a record for this Service is not reused, because it is about to be removed.
-    if let record = view.balancer(at: address) {
+    if let record = view.balancerRecord(at: address) {
       return "is in use by the Service \(record.service)"
     }
     let node = view.objects(.node).first { NodeRecord($0.json).addresses.contains(address) }
@@ -108,15 +108,15 @@ struct PoolAssignment {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)
     var record = BalancerRecord(service: service.name, term: revision)
-    record.selectNodes(address, among: Announcers.eligibleNodes(to: address, of: service, in: view))
+    record.selectNodes(address, among: AddressAnnouncerPlanner.eligibleNodes(to: address, of: service, in: view))
     return record
   }
 
-  private func state(of records: [(address: IPAddress, record: BalancerRecord)])
+  private func readyCondition(of records: [(address: IPAddress, record: BalancerRecord)])
     -> Condition
   {
     let unreachable = records.first {
-      $0.record.nodes.isEmpty && !Announcers.isAdvertised($0.address, of: service, in: view)
+      $0.record.nodes.isEmpty && !AddressAnnouncerPlanner.isAdvertised($0.address, of: service, in: view)
     }
     guard let unannounced = unreachable?.address else {
       let parts = records.map { address, record in

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// One request to a cloud provider program. The contract is on the manual page `cloud-balancers`.
-enum ProviderCall: Equatable, Sendable {
+enum CloudProviderCall: Equatable, Sendable {
   /// Creates or updates the load balancer to match this request.
   case ensure(request: JSONValue)
   case delete
@@ -43,7 +43,7 @@ enum ProviderCall: Equatable, Sendable {
   var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
 
   /// Parses the provider's output, and returns the entries for `status.loadBalancer.ingress`.
-  func ingress(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
+  func parseIngressEntries(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
     switch outcome {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []
@@ -54,11 +54,11 @@ enum ProviderCall: Equatable, Sendable {
         throw Failure(
           reason: #"invalid output; expected JSON such as {"ingress": [{"ip": "192.0.2.7"}]}"#)
       }
-      return try entries.map(Self.entry)
+      return try entries.map(Self.parseIngressEntry)
     }
   }
 
-  private static func entry(_ given: JSONValue) throws(Failure) -> JSONValue {
+  private static func parseIngressEntry(_ given: JSONValue) throws(Failure) -> JSONValue {
     let mode = given["ipMode"] ?? "VIP"
     if let address = IPAddress(given["ip"]?.string ?? ""), mode == "VIP" || mode == "Proxy" {
       return ["ip": .string("\(address)"), "ipMode": mode]

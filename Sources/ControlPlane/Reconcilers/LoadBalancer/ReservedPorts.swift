@@ -20,14 +20,14 @@ public enum ReservedPorts {
     "10256/TCP": "the Service proxy",
   ]
 
-  static func isList(_ key: ObjectKey) -> Bool {
+  static func isReservationConfigMap(_ key: ObjectKey) -> Bool {
     key.kind == .configMap && key.namespace == namespace && key.name.hasPrefix(bytes: namePrefix)
   }
 
   /// Returns the user of each port, by keys such as `80/TCP`.
-  static func users(in view: ClusterView) -> [String: String] {
+  static func ownersByPort(in view: ClusterView) -> [String: String] {
     var users = fixed
-    for list in view.objects(.configMap, in: namespace) where list.objectKey.map(isList) == true {
+    for list in view.objects(.configMap, in: namespace) where list.objectKey.map(isReservationConfigMap) == true {
       for (port, process) in CoreV1.ConfigMap(list).data.entries {
         users["\(port)/TCP"] = "the Keelson process \(process)"
       }
@@ -39,7 +39,7 @@ public enum ReservedPorts {
     for node in view.objects(.node) {
       users["\(CoreV1.Node(node).status.daemonEndpoints.kubeletEndpoint.Port)/TCP"] =
         "the node agent"
-      guard let record = NodeRecords.stored(for: node.meta.name, in: view).first?.record else {
+      guard let record = NodeIngressRecords.storedRecords(for: node.meta.name, in: view).first?.record else {
         continue
       }
       let ports = IngressRecord(.object(record.json)).ports

@@ -13,7 +13,7 @@ import Schemas
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
   public let electsLeader = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// The maximum number of objects that one plan deletes.
   static let deletionsPerPlanMax = 500
@@ -28,7 +28,7 @@ public struct NamespaceReconciler: Reconciler {
 
   /// Objects of `kinds` are deleted from terminating namespaces.
   public init(kinds: [Kind] = Kind.all) {
-    collections = .of(kinds)
+    collections = .collections(kinds)
     namespacedKinds = kinds.filter(\.isNamespaced)
   }
 
@@ -52,50 +52,50 @@ public struct NamespaceReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     switch key {
     case .everything:
       let missing = Self.systemNamespaces.filter { view[ObjectKey(.namespace, name: $0)] == nil }
-      return Plan(missing.map(Self.createStep), order: .independent)
+      return ReconcilePlan(missing.map(Self.createNamespaceStep), order: .independent)
     case .key(.object(let key)):
       guard key.kind == .namespace else { return .nothing }
       guard let namespace = view[key] else {
-        if Self.systemNamespaces.contains(key.name) { return Plan([Self.createStep(key.name)]) }
+        if Self.systemNamespaces.contains(key.name) { return ReconcilePlan([Self.createNamespaceStep(key.name)]) }
         // Earlier releases left unreadable objects behind when they deleted a namespace.
-        return Plan(
+        return ReconcilePlan(
           view.unreadableObjects(in: key.name).map {
             Step([.remove($0)], guards: [.absent(.object(key))])
           })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
-      return deleteContents(namespace, key.name, in: view, context)
+      return planContentDeletion(namespace, key.name, in: view, context)
     case .key: return .nothing
     }
   }
 
-  private static func createStep(_ name: String) -> Step {
+  private static func createNamespaceStep(_ name: String) -> Step {
     Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
   // MARK: - Deletion
 
-  private func contentKinds(_ view: ClusterView) -> [Kind] {
+  private func containedKinds(_ view: ClusterView) -> [Kind] {
     namespacedKinds + view.types.customKinds.filter(\.isNamespaced)
   }
 
-  private func deleteContents(
+  private func planContentDeletion(
     _ namespace: StoredObject, _ name: String, in view: ClusterView, _ context: PlanContext
-  ) -> Plan {
-    let deletions = deletions(name, in: view)
-    if !deletions.isEmpty { return Plan(deletions, order: .independent) }
-    let remaining = RemainingContent(contentKinds(view).map { ($0, view.objects($0, in: name)) })
+  ) -> ReconcilePlan {
+    let deletions = contentDeletionSteps(name, in: view)
+    if !deletions.isEmpty { return ReconcilePlan(deletions, order: .independent) }
+    let remaining = RemainingNamespaceContent(containedKinds(view).map { ($0, view.objects($0, in: name)) })
     if remaining.isEmpty {
       guard view.syncedRevision >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
       }
       // The objects of an unreadable definition cannot be listed.
       guard view.unreadableObjects(.customResourceDefinition).isEmpty else { return .nothing }
-      if let step = Self.finalizeStep(namespace) { return Plan([step]) }
+      if let step = Self.finalizeStep(namespace) { return ReconcilePlan([step]) }
     }
     var updated = CoreV1.Namespace(namespace)
     updated.status.phase = "Terminating"
@@ -103,19 +103,19 @@ public struct NamespaceReconciler: Reconciler {
       updated.status.conditions.set(condition, at: context.now)
     }
     if namespace.isEquivalent(to: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: namespace, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: namespace, to: updated.json)])])
   }
 
   /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
   /// deleted before it (Kubernetes' OrderedNamespaceDeletion).
-  private func deletions(_ name: String, in view: ClusterView) -> [Step] {
+  private func contentDeletionSteps(_ name: String, in view: ClusterView) -> [Step] {
     let pods = view.objects(.pod, in: name)
     // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
     let unreadable = view.unreadableObjects(pods.isEmpty ? nil : .pod, in: name)
     guard unreadable.isEmpty else {
       return unreadable.prefix(Self.deletionsPerPlanMax).map { Step([.remove($0)]) }
     }
-    let kinds = pods.isEmpty ? contentKinds(view).filter { $0 != .pod } : [.pod]
+    let kinds = pods.isEmpty ? containedKinds(view).filter { $0 != .pod } : [.pod]
     var steps: [Step] = []
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {

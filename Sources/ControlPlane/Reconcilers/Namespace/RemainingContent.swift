@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// The objects that remain in a terminating namespace, and the conditions that report them
 /// (pkg/controller/namespace/deletion).
-struct RemainingContent {
+struct RemainingNamespaceContent {
   private var counts: [(kind: Kind, count: Int)] = []
   private var finalizerCounts: [String: Int] = [:]
 

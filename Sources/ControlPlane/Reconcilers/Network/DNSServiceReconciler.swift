@@ -11,7 +11,7 @@ public import Registry
 public struct DNSServiceReconciler: Reconciler {
   public let name = "kube-dns-service"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.namespace), .objects(.service), .allocations]
+  public let collections: [KeyCollection] = [.objects(.namespace), .objects(.service), .allocations]
 
   private static let service = ObjectKey(.service, namespace: "kube-system", name: "kube-dns")
   private static let namespace = ObjectKey(.namespace, name: service.namespace)
@@ -33,7 +33,7 @@ public struct DNSServiceReconciler: Reconciler {
     return relevant.contains { $0 == (new ?? old)?.key } ? [.everything] : []
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard isEnabled, view[Self.service] == nil, view[allocation] == nil,
       view[Self.namespace]?.meta.isBeingDeleted == false
     else { return .nothing }
@@ -45,6 +45,6 @@ public struct DNSServiceReconciler: Reconciler {
     service.spec.ports = [("dns", "UDP"), ("dns-tcp", "TCP")].map { name, transport in
       CoreV1.ServicePort { ($0.name, $0.port, $0.protocol) = (name, 53, transport) }
     }
-    return Plan([Step([.create(.service, service.json)])])
+    return ReconcilePlan([Step([.create(.service, service.json)])])
   }
 }

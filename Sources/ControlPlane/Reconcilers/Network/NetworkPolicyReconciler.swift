@@ -13,7 +13,7 @@ public import ReconcilerKit
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.networkPolicy), .objects(.pod), .objects(.namespace), .objects(.node), .network,
     .nodes,
   ]
@@ -29,10 +29,10 @@ public struct NetworkPolicyReconciler: Reconciler {
   {
     guard let object = new ?? old else { return [] }
     var policyKeys: [WorkKey] {
-      view.objects(.networkPolicy).compactMap(Self.key).map { .key(.policy($0)) }
+      view.objects(.networkPolicy).compactMap(Self.policyKey).map { .key(.policy($0)) }
     }
     if Self.mayChangeEnforcement(from: old, to: new) { return policyKeys }
-    guard let key = Self.key(of: object) else { return [] }
+    guard let key = Self.policyKey(of: object) else { return [] }
     if key.isPolicy {
       if Self.hasPublishedPolicy(in: view, besides: key) { return [.key(.policy(key))] }
       // The other policies have waited for the first one.
@@ -44,33 +44,33 @@ public struct NetworkPolicyReconciler: Reconciler {
     return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     if case .key(.policy(let key)) = key {
       let isFirstOrLast = key.isPolicy && !Self.hasPublishedPolicy(in: view)
-      return isFirstOrLast ? .nothing : Plan(Self.steps(for: [key], in: view))
+      return isFirstOrLast ? .nothing : ReconcilePlan(Self.recordUpdateSteps(for: [key], in: view))
     }
-    let records = view.objects(in: .network).compactMap(Self.key)
-    let desired = view.objects(.networkPolicy).compactMap(Self.key)
+    let records = view.objects(in: .network).compactMap(Self.policyKey)
+    let desired = view.objects(.networkPolicy).compactMap(Self.policyKey)
     let known = Set(desired)
     let stale = records.filter { $0.isPolicy && !known.contains($0) }
     guard let first = desired.first else {
-      return Plan(
-        Self.steps(for: stale, in: view)
-          + Self.steps(for: records.filter { !$0.isPolicy }, in: view)
+      return ReconcilePlan(
+        Self.recordUpdateSteps(for: stale, in: view)
+          + Self.recordUpdateSteps(for: records.filter { !$0.isPolicy }, in: view)
       )
     }
     // Peers may lack a record even if a policy is published, if they were created while the only
     // policy was deleted and recreated.
-    let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
-    let missing = Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view)
+    let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.policyKey)
+    let missing = Self.recordUpdateSteps(for: peers.filter { view[.policy($0)] == nil }, in: view)
     // A node that received the first policy before its peers would block allowed traffic.
     let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + stale
-    return Plan(missing + Self.steps(for: policies, in: view))
+    return ReconcilePlan(missing + Self.recordUpdateSteps(for: policies, in: view))
   }
 
   // MARK: - Records
 
-  private static func key(of object: StoredObject) -> PolicyKey? {
+  private static func policyKey(of object: StoredObject) -> PolicyKey? {
     if case .policy(let key) = object.key { return key }
     guard let key = object.objectKey else { return nil }
     if key.kind == .pod { return .pod(namespace: key.namespace, name: key.name) }
@@ -82,30 +82,30 @@ public struct NetworkPolicyReconciler: Reconciler {
     -> Bool
   {
     view.contains(.networkPolicy) {
-      key(of: $0).map { $0 != other && view[.policy($0)] != nil } == true
+      policyKey(of: $0).map { $0 != other && view[.policy($0)] != nil } == true
     }
       || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
   /// Returns the steps that update these records, in order.
-  private static func steps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
+  private static func recordUpdateSteps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
     let arePolicies = keys.contains(where: \.isPolicy)
     let enforcementWarning = arePolicies ? Self.enforcementWarning(in: view) : nil
-    let intents = keys.compactMap { key -> Intent? in
+    let intents = keys.compactMap { key -> WriteIntent? in
       if view.isUnreadable(.policy(key)) { return nil }
       let existing = view[.policy(key)]
-      guard var value = Self.value(at: key, in: view) else { return existing.map(Intent.remove) }
+      guard var value = Self.desiredRecord(at: key, in: view) else { return existing.map(WriteIntent.remove) }
       if key.isPolicy, let enforcementWarning { value["warning"] = .string(enforcementWarning) }
       return existing?.json == value ? nil : .put(.policy(key), value, from: existing)
     }
     // A policy may be large and may need an Event, so each has its own step.
-    if arePolicies { return intents.map { Step([$0], event: warning($0, in: view)) } }
+    if arePolicies { return intents.map { Step([$0], event: enforcementWarningEvent($0, in: view)) } }
     return stride(from: 0, to: intents.count, by: intentsMax).map {
       Step(Array(intents[$0...].prefix(intentsMax)))
     }
   }
 
-  private static func value(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
+  private static func desiredRecord(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
     if view.count(of: .networkPolicy) == 0, view.unreadableObjects(.networkPolicy).isEmpty {
       return nil
     }
@@ -137,12 +137,12 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   /// Returns a warning that lists the Keelson nodes that do not enforce policies, or nil if all do.
   private static func enforcementWarning(in view: ClusterView) -> String? {
-    func node(of report: StoredObject) -> String? {
+    func nodeName(of report: StoredObject) -> String? {
       guard case .actualNode(let name) = report.key else { return nil }
       return view[ObjectKey(.node, name: name)]?.meta.name
     }
-    let nodes = view.first(nodesNamedMax + 1, of: .reportsWithoutPolicies) { node(of: $0) != nil }
-      .compactMap(node)
+    let nodes = view.firstMembers(nodesNamedMax + 1, of: .reportsWithoutPolicies) { nodeName(of: $0) != nil }
+      .compactMap(nodeName)
     guard !nodes.isEmpty else { return nil }
     let named = nodes.prefix(nodesNamedMax).joined(separator: ", ")
     return "Keelson does not enforce this policy on \(named)"
@@ -153,7 +153,7 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   /// The warning is stored in the record, so that its Event is recorded only once.
-  private static func warning(_ intent: Intent, in view: ClusterView) -> PlannedEvent? {
+  private static func enforcementWarningEvent(_ intent: WriteIntent, in view: ClusterView) -> PlannedEvent? {
     guard case .put(.policy(.policy(let namespace, let name)), let value, let old) = intent,
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,
       let policy = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)]

@@ -8,15 +8,15 @@ public import ReconcilerKit
 ///
 /// Nodes may not read these objects, and need only a few of their fields. A record has just those
 /// fields, so other changes cause no write and wake no proxy.
-public struct NetworkReconciler: Reconciler {
+public struct NetworkRecordReconciler: Reconciler {
   public let name = "network"
   public let electsLeader = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
     collections =
-      .of([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
+      .collections([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
   }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -26,33 +26,33 @@ public struct NetworkReconciler: Reconciler {
     if (new ?? old)?.objectKey?.kind == .serviceCIDR {
       return view.objects(.node).map { .key(.record(.node($0.meta.name))) }
     }
-    let before = old.flatMap(Self.record)
-    let after = new.flatMap(Self.record)
+    let before = old.flatMap(Self.networkRecord)
+    let after = new.flatMap(Self.networkRecord)
     guard before != after else { return [] }
     // The two keys differ if a slice was moved to another Service.
     return [after, before].compactMap { $0.map { .key(.record($0.key)) } }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.record(let key)) = key else { return .nothing }
     let existing = view[.record(key)]
-    var desired = view[Self.source(of: key)].flatMap(Self.record)
+    var desired = view[Self.sourceObjectKey(of: key)].flatMap(Self.networkRecord)
     if case .node(let name, var record?)? = desired {
-      record.serviceRanges = ServiceRanges.added(in: view, includingDeleted: true)
+      record.serviceRanges = ServiceRanges.additionalRanges(in: view, includingDeleted: true)
       desired = .node(name, record)
     }
     guard let desired, desired.key == key, let value = desired.value else {
-      return existing.map { Plan([Step([.remove($0)])]) } ?? .nothing
+      return existing.map { ReconcilePlan([Step([.remove($0)])]) } ?? .nothing
     }
     guard value != existing?.value else { return .nothing }
-    return Plan([Step([.putRecord(key, value, from: existing)])])
+    return ReconcilePlan([Step([.putRecord(key, value, from: existing)])])
   }
 
-  private static func record(of object: StoredObject) -> NetworkChange? {
+  private static func networkRecord(of object: StoredObject) -> NetworkChange? {
     object.objectKey.flatMap { NetworkChange(kind: $0.kind.name, object: object.json) }
   }
 
-  private static func source(of key: NetworkKey) -> ObjectKey {
+  private static func sourceObjectKey(of key: NetworkKey) -> ObjectKey {
     switch key {
     case .service(let service):
       ObjectKey(.service, namespace: service.namespace, name: service.name)

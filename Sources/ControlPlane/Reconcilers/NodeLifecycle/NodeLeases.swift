@@ -7,10 +7,10 @@ public import ReconcilerKit
 ///
 /// The Lease is written once, without a time: the node's heartbeat is renewed without a write, and
 /// API servers fill in `renewTime` in responses. Leases that a kubelet renews are not modified.
-public struct NodeLeases: Reconciler {
+public struct NodeLeaseReconciler: Reconciler {
   public let name = "node-lease"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.lease), .objects(.namespace), .objects(.node), .nodes,
   ]
 
@@ -24,11 +24,11 @@ public struct NodeLeases: Reconciler {
   {
     switch (new ?? old)?.key {
     case .heartbeat(let node), .actualNode(let node):
-      old == nil || new == nil ? [.object(NodeLifecycle.key(of: node))] : []
+      old == nil || new == nil ? [.object(NodeLifecycleReconciler.nodeKey(of: node))] : []
     case .object(let key) where key.kind == .node: old == nil ? [.object(key)] : []
     case .object(let key)
     where key.kind == .lease && key.namespace == ClusterView.nodeLeaseNamespace:
-      [.object(NodeLifecycle.key(of: key.name))]
+      [.object(NodeLifecycleReconciler.nodeKey(of: key.name))]
     case .object(let key)
     where key.kind == .namespace && key.name == ClusterView.nodeLeaseNamespace:
       old == nil ? view.objects(.node).map { .key($0.key) } : []
@@ -42,24 +42,24 @@ public struct NodeLeases: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let node = view[key], !node.meta.isBeingDeleted,
       let heartbeat = view[.heartbeat(key.name)], view[.actualNode(key.name)] != nil,
       let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeaseNamespace)],
       !namespace.meta.isBeingDeleted
     else { return .nothing }
     let guards: [Guard] = [.exists(node), .exists(heartbeat)]
-    guard let lease = view[NodeLiveness.lease(of: key.name)] else {
-      return Plan([Step([.create(.lease, Self.lease(of: node))], guards: guards)])
+    guard let lease = view[NodeLiveness.leaseKey(of: key.name)] else {
+      return ReconcilePlan([Step([.create(.lease, Self.makeLease(of: node))], guards: guards)])
     }
     // A client that writes back the object that it read also stores the filled-in time.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil
-    return Plan([Step([.update(from: lease, to: updated.json)], guards: guards)])
+    return ReconcilePlan([Step([.update(from: lease, to: updated.json)], guards: guards)])
   }
 
-  private static func lease(of node: StoredObject) -> JSONObject {
+  private static func makeLease(of node: StoredObject) -> JSONObject {
     let (name, uid) = (node.meta.name, node.meta.uid)
     var lease = CoordinationV1.Lease.empty
     lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeaseNamespace) }

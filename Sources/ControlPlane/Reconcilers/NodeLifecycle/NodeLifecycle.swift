@@ -12,11 +12,11 @@ public import ReconcilerKit
 ///
 /// A node is unresponsive while its heartbeat key is missing. A Node without an agent report was
 /// registered by a kubelet, and its Lease is checked instead (`NodeLiveness`).
-public struct NodeLifecycle: Reconciler {
+public struct NodeLifecycleReconciler: Reconciler {
   public let name = "node-lifecycle"
   public let electsLeader = true
   public let eventSource = "node-controller"
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.lease), .objects(.node), .objects(.pod), .nodes,
   ]
 
@@ -30,25 +30,25 @@ public struct NodeLifecycle: Reconciler {
     guard let key = (new ?? old)?.key else { return [] }
     switch key {
     case .object(let object) where object.kind == .node:
-      return [.object(object)] + Self.nodesAtThreshold(view)
+      return [.object(object)] + Self.nodesAffectedByThreshold(view)
     case .object(let object) where object.kind == .pod:
       return Self.unhealthyNodeKeys(of: new, in: view)
     case .object(let object)
     where object.kind == .lease && object.namespace == ClusterView.nodeLeaseNamespace:
       // A responsive node is only checked again when its grace period ends.
-      guard let node = view[Self.key(of: object.name)] else { return [] }
+      guard let node = view[Self.nodeKey(of: object.name)] else { return [] }
       let mayChangeState =
         old == nil || new == nil || NodeLiveness.isKnownUnresponsive(node, in: view)
       return mayChangeState ? [.key(node.key)] : []
     case .heartbeat(let node), .actualNode(let node):
-      let own = WorkKey.object(Self.key(of: node))
+      let own = WorkKey.object(Self.nodeKey(of: node))
       // Only the creation or deletion of a key affects other nodes. Reports change often.
       guard old == nil || new == nil else { return [own] }
-      return [own] + Self.nodesAtThreshold(view).filter { $0 != own }
+      return [own] + Self.nodesAffectedByThreshold(view).filter { $0 != own }
     case .actualPod(let node, _):
       // The reports of deleted nodes must be removed.
-      return view[Self.key(of: node)] == nil ? [.object(Self.key(of: node))] : []
-    case .actualProxy(let node): return [.object(Self.key(of: node))]
+      return view[Self.nodeKey(of: node)] == nil ? [.object(Self.nodeKey(of: node))] : []
+    case .actualProxy(let node): return [.object(Self.nodeKey(of: node))]
     case .object, .desiredPod, .grant, .candidate, .policy, .balancer, .allocation, .record, .drain,
       .desiredVolume,
       .actualVolume, .actualBalancer, .desiredIngress, .actualIngress:
@@ -56,51 +56,51 @@ public struct NodeLifecycle: Reconciler {
     }
   }
 
-  static func key(of node: String) -> ObjectKey { ObjectKey(.node, name: node) }
+  static func nodeKey(of node: String) -> ObjectKey { ObjectKey(.node, name: node) }
 
   /// Returns the unresponsive nodes if one change may have moved their share across the threshold,
   /// since their taints depend on it.
-  private static func nodesAtThreshold(_ view: ClusterView) -> [WorkKey] {
-    guard abs(unresponsiveExcess(view)) <= 100 else { return [] }
-    return view.unresponsiveNodes.sorted().map { .object(key(of: $0)) }
+  private static func nodesAffectedByThreshold(_ view: ClusterView) -> [WorkKey] {
+    guard abs(unresponsiveNodesOverThreshold(view)) <= 100 else { return [] }
+    return view.unresponsiveNodes.sorted().map { .object(nodeKey(of: $0)) }
   }
 
   /// Returns a pod's node if it is unresponsive or has a NoExecute taint.
   private static func unhealthyNodeKeys(of pod: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    guard let name = pod?.pod?.node, !name.isEmpty, let node = view[key(of: name)] else {
+    guard let name = pod?.pod?.node, !name.isEmpty, let node = view[nodeKey(of: name)] else {
       return []
     }
     let isUnhealthy =
       NodeLiveness.isKnownUnresponsive(node, in: view)
       || node.node?.taints.contains { $0.effect == .noExecute } ?? false
-    return isUnhealthy ? [.object(key(of: name))] : []
+    return isUnhealthy ? [.object(nodeKey(of: name))] : []
   }
 
   // MARK: - Planning
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, key.kind == .node else { return .nothing }
     let report = view[.actualNode(key.name)]
     let heartbeat = view[.heartbeat(key.name)]
     guard let node = view[key] else {
-      guard let heartbeat else { return Self.removeReports(key, in: view) }
+      guard let heartbeat else { return Self.planReportRemoval(key, in: view) }
       guard let report, Self.requestsRegistration(report) else { return .nothing }
-      return Self.register(key, report, heartbeat)
+      return Self.planRegistration(key, report, heartbeat)
     }
     let session = NodeLiveness(of: node, key.name, in: view, now: context.now)
-    let sync = NodeSync(
-      node: node, report: report, liveness: session, isDisrupted: Self.unresponsiveExcess(view) > 0,
+    let sync = NodeObjectUpdate(
+      node: node, report: report, liveness: session, isDisrupted: Self.unresponsiveNodesOverThreshold(view) > 0,
       now: context.now)
     // If the status changed first, a new outage would keep the old taint's time and evict early.
-    if sync.hasStaleTaint, let step = sync.taintsStep { return Plan([step]) }
+    if sync.hasStaleTaint, let step = sync.taintsStep { return ReconcilePlan([step]) }
     // A plan writes the Node once, because each step depends on the result of the previous one.
     let step = sync.statusStep ?? sync.labelsStep ?? sync.taintsStep ?? sync.podRangeStep
     if let step = step ?? ProxyCondition(of: node, in: view, now: context.now).step {
-      return Plan([step])
+      return ReconcilePlan([step])
     }
-    var eviction = PodEviction(node: node, liveness: session, now: context.now)
+    var eviction = TaintEviction(node: node, liveness: session, now: context.now)
     eviction.plantedBug = context.plantedBug
     var plan = eviction.plan(for: view.pods(onNode: key.name), in: view)
     if let wait = session.requeueAfter { plan.requeueAfter = min(plan.requeueAfter ?? wait, wait) }
@@ -112,7 +112,7 @@ public struct NodeLifecycle: Reconciler {
   private static let unhealthyThresholdPercent = 55
 
   /// Returns how far the number of unresponsive nodes exceeds that share, in hundredths of a node.
-  private static func unresponsiveExcess(_ view: ClusterView) -> Int {
+  private static func unresponsiveNodesOverThreshold(_ view: ClusterView) -> Int {
     view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }
 
@@ -124,25 +124,25 @@ public struct NodeLifecycle: Reconciler {
     report.json["registered"] != true
   }
 
-  private static func register(
+  private static func planRegistration(
     _ key: ObjectKey, _ report: StoredObject, _ heartbeat: StoredObject
-  ) -> Plan {
+  ) -> ReconcilePlan {
     let reported = CoreV1.Node(report)
     var node = CoreV1.Node.empty
     node.metadata.name = key.name
-    node.metadata.labels = StringMap(NodeSync.defaultLabels(key.name, report))
+    node.metadata.labels = StringMap(NodeObjectUpdate.defaultLabels(key.name, report))
     node.metadata.labels.merge(reported.metadata.labels.dictionary)
-    NodeSync.setPodRanges(of: &node.spec, reportedBy: report)
+    NodeObjectUpdate.setPodRanges(of: &node.spec, reportedBy: report)
     // As with NodeRestriction, a node can set its taints only when its Node is created.
     node.spec.taints = reported.spec.taints
-    return Plan([
+    return ReconcilePlan([
       Step([.create(.node, node.json)], guards: [.unchanged(report), .exists(heartbeat)])
     ])
   }
 
   /// Removes the reports of a Node that was deleted while its agent is unresponsive. If the agent
   /// returns, it reports again.
-  private static func removeReports(_ key: ObjectKey, in view: ClusterView) -> Plan {
+  private static func planReportRemoval(_ key: ObjectKey, in view: ClusterView) -> ReconcilePlan {
     let guards: [Guard] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
       switch entry.key {
@@ -154,6 +154,6 @@ public struct NodeLifecycle: Reconciler {
         nil
       }
     }
-    return Plan(steps, order: .independent)
+    return ReconcilePlan(steps, order: .independent)
   }
 }

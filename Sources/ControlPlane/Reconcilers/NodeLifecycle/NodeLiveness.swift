@@ -7,14 +7,14 @@ import ReconcilerKit
 /// which expires with its lease. A kubelet renews a Lease in `kube-node-lease`, and the heartbeat
 /// times in its status.
 struct NodeLiveness {
-  enum Source {
+  enum HeartbeatSource {
     /// A Keelson agent. `heartbeat` is nil if it has expired.
     case agent(heartbeat: StoredObject?)
     /// A kubelet that registered the Node itself. `lease` is nil if it has no Lease.
     case kubelet(lease: StoredObject?, lastSeen: WallTime, grace: Duration)
   }
 
-  let source: Source
+  let source: HeartbeatSource
   private let name: String
   private let now: WallTime
 
@@ -30,7 +30,7 @@ struct NodeLiveness {
       source = .agent(heartbeat: view[.heartbeat(name)])
       return
     }
-    let lease = view[Self.lease(of: name)]
+    let lease = view[Self.leaseKey(of: name)]
     let never = WallTime(milliseconds: 0)
     let renewed = view.lastLeaseRenewal(ofNode: name) ?? never
     guard let ready = Self.readyCondition(of: node) else {
@@ -46,7 +46,7 @@ struct NodeLiveness {
     view[.actualNode(name)] != nil || view[.heartbeat(name)] != nil
   }
 
-  static func lease(of name: String) -> ObjectKey {
+  static func leaseKey(of name: String) -> ObjectKey {
     ObjectKey(.lease, namespace: ClusterView.nodeLeaseNamespace, name: name)
   }
 
@@ -88,7 +88,7 @@ struct NodeLiveness {
       if isResponsive {
         []
       } else {
-        [lease.map(Guard.unchanged) ?? .absent(.object(Self.lease(of: name)))]
+        [lease.map(Guard.unchanged) ?? .absent(.object(Self.leaseKey(of: name)))]
       }
     }
   }

@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-extension NodeSync {
+extension NodeObjectUpdate {
   static func setPodRanges(of spec: inout CoreV1.NodeSpec, reportedBy report: StoredObject) {
     let ranges = podRanges(of: report)
     (spec.podCIDR, spec.podCIDRs) = (ranges.first ?? "", ranges)

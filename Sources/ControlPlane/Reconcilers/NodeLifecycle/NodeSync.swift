@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// Computes the updates to a Node object: the status that its agent reports, its conditions, and
 /// the resulting taints.
-struct NodeSync {
+struct NodeObjectUpdate {
   let node: StoredObject
   /// The Keelson agent's report, or nil if the node has no such agent.
   let report: StoredObject?
@@ -26,14 +26,14 @@ struct NodeSync {
     var changed = CoreV1.Node(node)
     if liveness.isResponsive {
       mergeReport(into: &changed.status.json)
-      offerExtendedResources(of: &changed.status)
+      copyExtendedResourcesToAllocatable(of: &changed.status)
     }
     let conditions = liveness.isResponsive ? reportedConditions : unknownConditions
     changed.status.conditions = conditions
     guard !node.isEquivalent(to: changed.json) else { return nil }
     let guards = liveness.guards + (report.map { [Guard.unchanged($0)] } ?? [])
     return Step(
-      [.updateStatus(from: node, to: changed.json)], guards: guards, event: event(conditions))
+      [.updateStatus(from: node, to: changed.json)], guards: guards, event: conditionChangeEvent(conditions))
   }
 
   private var reported: CoreV1.NodeStatus { report.map { CoreV1.Node($0).status } ?? .empty }
@@ -43,7 +43,7 @@ struct NodeSync {
     for member in reported.json.members where member.name != "conditions" {
       switch member.value {
       case .object(let reported):
-        status.edit(member.name) { current in
+        status.editMember(member.name) { current in
           for field in reported.members { current[field.name] = field.value }
         }
       case .array(let reported):
@@ -60,7 +60,7 @@ struct NodeSync {
 
   /// Copies the extended resources that users have set in `capacity` to `allocatable`, as the
   /// kubelet does. For the resources of device plugins, the node reports both amounts.
-  private func offerExtendedResources(of status: inout CoreV1.NodeStatus) {
+  private func copyExtendedResourcesToAllocatable(of status: inout CoreV1.NodeStatus) {
     let capacity = status.capacity.json
     guard !status.allocatable.isEmpty else { return }
     for name in (capacity.members + status.allocatable.json.members).map(\.name)
@@ -99,7 +99,7 @@ struct NodeSync {
   // MARK: - Conditions
 
   /// Returns the Event for a change of readiness, or else of a pressure condition.
-  private func event(_ conditions: [Condition]) -> PlannedEvent? {
+  private func conditionChangeEvent(_ conditions: [Condition]) -> PlannedEvent? {
     let isReady = conditions.isTrue("Ready")
     var reasons = isReady == node.node?.isReady ? [] : [isReady ? "NodeReady" : "NodeNotReady"]
     for (type, startReason, endReason) in Self.pressureEvents {
@@ -236,22 +236,22 @@ struct NodeSync {
   /// nodeConditionToTaintKeyStatusMap).
   private var desiredTaints: [Taint] {
     var taints: [Taint] = []
-    func add(_ name: String, _ effect: Taint.Effect = .noSchedule) {
+    func addTaint(_ name: String, _ effect: Taint.Effect = .noSchedule) {
       let time = effect == .noExecute ? nextSecond : nil
       taints.append(Taint(key: "node.kubernetes.io/" + name, effect: effect, timeAdded: time))
     }
-    if node.node?.isUnschedulable == true { add("unschedulable") }
+    if node.node?.isUnschedulable == true { addTaint("unschedulable") }
     let pressures = [
       ("MemoryPressure", "memory-pressure"), ("DiskPressure", "disk-pressure"),
       ("PIDPressure", "pid-pressure"), ("NetworkUnavailable", "network-unavailable"),
     ]
-    for (type, name) in pressures where current.isTrue(type) { add(name) }
+    for (type, name) in pressures where current.isTrue(type) { addTaint(name) }
     let ready = current["Ready"]?.status
     if ready != "True" {
       let name = ready == "Unknown" ? "unreachable" : "not-ready"
-      add(name)
+      addTaint(name)
       // A node that has never posted its status is not known to be unable to run its pods.
-      if !isDisrupted, ready != nil { add(name, .noExecute) }
+      if !isDisrupted, ready != nil { addTaint(name, .noExecute) }
     }
     return taints
   }

@@ -6,7 +6,7 @@ import ReconcilerKit
 /// Evicts pods that no longer tolerate their node's NoExecute taints, and marks the pods of an
 /// unresponsive node as not ready (kube-controller-manager's taint eviction and node lifecycle
 /// controllers).
-struct PodEviction {
+struct TaintEviction {
   let node: StoredObject
   private let liveness: NodeLiveness
   let now: WallTime
@@ -24,26 +24,26 @@ struct PodEviction {
     (node.node?.taints ?? []).filter { $0.effect == .noExecute }
   }
 
-  func plan(for pods: ArraySlice<StoredObject>, in view: ClusterView) -> Plan {
-    var plan = Plan(order: .independent)
+  func plan(for pods: ArraySlice<StoredObject>, in view: ClusterView) -> ReconcilePlan {
+    var plan = ReconcilePlan(order: .independent)
     let taints = taints
     guard !taints.isEmpty || isUnresponsive else { return plan }
-    let graceEnd = isUnresponsive ? ReadinessGrace.end(for: node, in: view, now: now) : nil
+    let graceEnd = isUnresponsive ? ReadinessGracePeriod.endTime(for: node, in: view, now: now) : nil
     for pod in pods {
       guard let info = pod.pod, !info.isTerminal else { continue }
       if !pod.meta.isBeingDeleted, let evictionTime = evictionTime(pod, info.requirements, taints) {
         if evictionTime <= now {
-          plan.steps.append(evict(pod))
+          plan.steps.append(evictionStep(pod))
           continue
         }
-        let wait = wait(until: evictionTime)
+        let wait = cappedDelay(until: evictionTime)
         plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
       }
       guard let graceEnd, info.isReady else { continue }
       if graceEnd <= now {
-        plan.steps.append(markNotReady(pod))
+        plan.steps.append(markNotReadyStep(pod))
       } else {
-        let wait = wait(until: graceEnd)
+        let wait = cappedDelay(until: graceEnd)
         plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
       }
     }
@@ -51,7 +51,7 @@ struct PodEviction {
   }
 
   /// Returns the delay, capped at one day, because a toleration may be long enough to overflow.
-  private func wait(until evictionTime: WallTime) -> Duration {
+  private func cappedDelay(until evictionTime: WallTime) -> Duration {
     let (remaining, overflow) = evictionTime.milliseconds.subtractingReportingOverflow(
       now.milliseconds)
     return overflow ? .seconds(86_400) : min(.milliseconds(remaining), .seconds(86_400))
@@ -98,10 +98,10 @@ struct PodEviction {
     [.unchanged(node)] + (isUnresponsive ? liveness.guards : [])
   }
 
-  private func evict(_ pod: StoredObject) -> Step {
+  private func evictionStep(_ pod: StoredObject) -> Step {
     let podName = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
     var options = DeleteOptions()
-    options.disruption = Disruption(
+    options.disruption = PodDisruptionReason(
       reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
     return Step(
       [.delete(pod, options)], guards: guards,
@@ -110,7 +110,7 @@ struct PodEviction {
         message: "Marking for deletion Pod \(podName)"))
   }
 
-  private func markNotReady(_ pod: StoredObject) -> Step {
+  private func markNotReadyStep(_ pod: StoredObject) -> Step {
     var changed = CoreV1.Pod(pod)
     if var ready = changed.status.conditions["Ready"] {
       (ready.status, ready.lastTransitionTime) = ("False", now)

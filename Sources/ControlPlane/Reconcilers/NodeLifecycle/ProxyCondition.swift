@@ -30,7 +30,7 @@ struct ProxyCondition {
     var condition = Condition(Self.type, status, reason, message)
     condition.lastHeartbeatTime = now
     changed.status.conditions.set(condition, at: now)
-    return Step([.updateStatus(from: node, to: changed.json)], event: event(since: previousMessage))
+    return Step([.updateStatus(from: node, to: changed.json)], event: changeEvent(since: previousMessage))
   }
 
   private var conditionFields: (status: String, reason: String, message: String) {
@@ -59,7 +59,7 @@ struct ProxyCondition {
   }
 
   /// Returns the Event for a sentence that the condition's last message did not have.
-  private func event(since previousMessage: String) -> PlannedEvent? {
+  private func changeEvent(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
     where !previousMessage.contains(text) {
       return PlannedEvent(regarding: node, type: .warning, reason: reason, message: text)

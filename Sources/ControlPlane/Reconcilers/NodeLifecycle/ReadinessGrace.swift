@@ -7,7 +7,7 @@ import ReconcilerKit
 ///
 /// When nodes lose their connection to the store, their pods keep serving. Marking these pods as
 /// not ready would remove every endpoint of their Services.
-enum ReadinessGrace {
+enum ReadinessGracePeriod {
   /// Heartbeats that stop together expire up to one renewal interval apart. Only after that is it
   /// known whether one node is affected, or most of them.
   private static let detectionSeconds: Int64 = 4
@@ -17,24 +17,24 @@ enum ReadinessGrace {
   private static let disruptionSeconds: Int64 = 300
 
   /// Returns when the pods of `node` become not ready, unless the cluster changes before then.
-  static func end(for node: StoredObject, in view: ClusterView, now: WallTime) -> WallTime {
-    let unreachableSince = lastTransition(of: node) ?? WallTime(milliseconds: 0)
+  static func endTime(for node: StoredObject, in view: ClusterView, now: WallTime) -> WallTime {
+    let unreachableSince = lastReadyTransitionTime(of: node) ?? WallTime(milliseconds: 0)
     // A node has this taint only while most nodes are reachable.
     let taint = node.node?.taints.first {
       $0.key == "node.kubernetes.io/unreachable" && $0.effect == .noExecute
     }
     if let tainted = taint?.timeAdded {
-      let followsDisruption = tainted > PodEviction.time(unreachableSince, plus: detectionSeconds)
-      return PodEviction.time(
+      let followsDisruption = tainted > TaintEviction.time(unreachableSince, plus: detectionSeconds)
+      return TaintEviction.time(
         tainted, plus: followsDisruption ? reconnectSeconds : detectionSeconds)
     }
     let othersReadySince = view.objects(.node)
       .filter { $0.node?.isReady == true && !NodeLiveness.isKnownUnresponsive($0, in: view) }
-      .compactMap(lastTransition(of:)).min()
-    return PodEviction.time(max(unreachableSince, othersReadySince ?? now), plus: disruptionSeconds)
+      .compactMap(lastReadyTransitionTime(of:)).min()
+    return TaintEviction.time(max(unreachableSince, othersReadySince ?? now), plus: disruptionSeconds)
   }
 
-  private static func lastTransition(of node: StoredObject) -> WallTime? {
+  private static func lastReadyTransitionTime(of node: StoredObject) -> WallTime? {
     NodeLiveness.readyCondition(of: node)?.lastTransitionTime
   }
 }

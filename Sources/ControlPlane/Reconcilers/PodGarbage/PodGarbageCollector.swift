@@ -9,7 +9,7 @@ public import ReconcilerKit
 public struct PodGarbageCollector: Reconciler {
   public let name = "pod-garbage"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.pod), .objects(.node), .nodes]
+  public let collections: [KeyCollection] = [.objects(.pod), .objects(.node), .nodes]
 
   /// Above this number, terminated pods are deleted, oldest first (--terminated-pod-gc-threshold).
   public let terminatedPodsMax: Int
@@ -35,7 +35,7 @@ public struct PodGarbageCollector: Reconciler {
       var keys: [WorkKey] = []
       if info.node.isEmpty ? new.meta.isBeingDeleted : Self.isNodeMissing(info.node, in: view) {
         keys.append(.object(object))
-      } else if Self.isMarked(new) || Self.outOfServiceNode(of: new, in: view) != nil {
+      } else if Self.isDisruptionTarget(new) || Self.outOfServiceNode(of: new, in: view) != nil {
         keys.append(.object(object))
       }
       if info.isTerminal, old?.pod?.isTerminal != true, view.count(of: .pod) > terminatedPodsMax {
@@ -46,7 +46,7 @@ public struct PodGarbageCollector: Reconciler {
       let hasChanged = old.map(Self.isOutOfService) != new.map(Self.isOutOfService)
       return hasChanged ? Self.podKeys(of: object.name, in: view) : []
     case .actualNode(let node):
-      let requests = NodeLifecycle.requestsRegistration
+      let requests = NodeLifecycleReconciler.requestsRegistration
       return old.map(requests) != new.map(requests) ? Self.podKeys(of: node, in: view) : []
     case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer,
       .allocation,
@@ -63,7 +63,7 @@ public struct PodGarbageCollector: Reconciler {
   /// Whether the Node does not exist, and no agent is about to register it.
   private static func isNodeMissing(_ node: String, in view: ClusterView) -> Bool {
     view[ObjectKey(.node, name: node)] == nil
-      && view[.actualNode(node)].map(NodeLifecycle.requestsRegistration) != true
+      && view[.actualNode(node)].map(NodeLifecycleReconciler.requestsRegistration) != true
   }
 
   /// Whether the node is not ready and has the taint by which an administrator confirms that it
@@ -85,56 +85,56 @@ public struct PodGarbageCollector: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
-    if key == .everything { return deleteTerminatedPods(view) }
+  ) -> ReconcilePlan {
+    if key == .everything { return planTerminatedPodDeletion(view) }
     guard case .key(let key) = key, let pod = view[key], let info = pod.pod,
       pod.objectKey?.kind == .pod
     else { return .nothing }
-    if info.node.isEmpty { return pod.meta.isBeingDeleted ? Self.forceDelete(pod, []) : .nothing }
+    if info.node.isEmpty { return pod.meta.isBeingDeleted ? Self.planForceDeletion(pod, []) : .nothing }
     if let node = Self.outOfServiceNode(of: pod, in: view) {
-      return Self.forceDelete(pod, [.unchanged(node)])
+      return Self.planForceDeletion(pod, [.unchanged(node)])
     }
     guard Self.isNodeMissing(info.node, in: view) else {
-      return Self.isMarked(pod) ? Plan([Self.mark(pod, false, context.now, [])]) : .nothing
+      return Self.isDisruptionTarget(pod) ? ReconcilePlan([Self.setDisruptionTargetStep(pod, false, context.now, [])]) : .nothing
     }
-    return collectOrphan(pod, on: info.node, in: view, now: context.now)
+    return planOrphanDeletion(pod, on: info.node, in: view, now: context.now)
   }
 
   /// Force-deletes the pod once its node has been missing for the grace period. The start time is
   /// stored in the pod's DisruptionTarget condition, so that it survives a leader change.
-  private func collectOrphan(
+  private func planOrphanDeletion(
     _ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime
   )
-    -> Plan
+    -> ReconcilePlan
   {
     let guards: [Guard] = [
       .absent(.object(ObjectKey(.node, name: node))),
       view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),
     ]
-    guard let since = Self.markedSince(pod) else {
-      return Plan([Self.mark(pod, true, now, guards)])
+    guard let since = Self.disruptionTargetTime(pod) else {
+      return ReconcilePlan([Self.setDisruptionTargetStep(pod, true, now, guards)])
     }
     let (age, overflow) = now.milliseconds.subtractingReportingOverflow(since.milliseconds)
     let waited = overflow || age < 0 ? .zero : Duration.milliseconds(age)
     guard waited >= Self.nodeGrace else {
-      return Plan(requeueAfter: Self.nodeGrace - waited)
+      return ReconcilePlan(requeueAfter: Self.nodeGrace - waited)
     }
-    return Self.forceDelete(pod, guards)
+    return Self.planForceDeletion(pod, guards)
   }
 
   /// Force-deletes a pod. If finalizers retain it, it is marked as failed, because their owners,
   /// such as a Job, wait for a terminal phase that no node will report.
-  private static func forceDelete(_ pod: StoredObject, _ guards: [Guard]) -> Plan {
+  private static func planForceDeletion(_ pod: StoredObject, _ guards: [Guard]) -> ReconcilePlan {
     guard pod.meta.isBeingDeleted, !pod.meta.finalizers.isEmpty else {
-      return Plan([remove(pod, guards)])
+      return ReconcilePlan([forceDeleteStep(pod, guards)])
     }
     guard pod.pod?.isTerminal == false else { return .nothing }
     var failed = CoreV1.Pod(pod)
     failed.status.phase = "Failed"
-    return Plan([Step([.updateStatus(from: pod, to: failed.json)], guards: guards)])
+    return ReconcilePlan([Step([.updateStatus(from: pod, to: failed.json)], guards: guards)])
   }
 
-  private static func remove(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
+  private static func forceDeleteStep(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
     Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))], guards: guards)
   }
 
@@ -143,19 +143,19 @@ public struct PodGarbageCollector: Reconciler {
   private static let markType = "DisruptionTarget"
   private static let markReason = "DeletionByPodGC"
 
-  private static func markedCondition(_ pod: StoredObject) -> Condition? {
+  private static func disruptionTargetCondition(_ pod: StoredObject) -> Condition? {
     CoreV1.Pod(pod).status.conditions.first {
       $0.type == markType && $0.reason == markReason && $0.status == "True"
     }
   }
 
-  private static func isMarked(_ pod: StoredObject) -> Bool { markedCondition(pod) != nil }
+  private static func isDisruptionTarget(_ pod: StoredObject) -> Bool { disruptionTargetCondition(pod) != nil }
 
-  private static func markedSince(_ pod: StoredObject) -> WallTime? {
-    markedCondition(pod)?.lastTransitionTime
+  private static func disruptionTargetTime(_ pod: StoredObject) -> WallTime? {
+    disruptionTargetCondition(pod)?.lastTransitionTime
   }
 
-  private static func mark(
+  private static func setDisruptionTargetStep(
     _ pod: StoredObject, _ isMarked: Bool, _ now: WallTime, _ guards: [Guard]
   ) -> Step {
     var changed = CoreV1.Pod(pod)
@@ -169,7 +169,7 @@ public struct PodGarbageCollector: Reconciler {
 
   // MARK: - Terminated pods
 
-  private func deleteTerminatedPods(_ view: ClusterView) -> Plan {
+  private func planTerminatedPodDeletion(_ view: ClusterView) -> ReconcilePlan {
     let pods = view.objects(.pod)
     guard pods.count > terminatedPodsMax else { return .nothing }
     let terminated = pods.filter { $0.pod?.isTerminal == true && !$0.meta.isBeingDeleted }
@@ -182,7 +182,7 @@ public struct PodGarbageCollector: Reconciler {
       )
       return first == second ? left.offset < right.offset : first < second
     }
-    let steps = oldest.prefix(min(surplus, Self.removalsMax)).map { Self.remove($0.element) }
-    return Plan(steps, order: .independent, requeueAfter: surplus > steps.count ? .zero : nil)
+    let steps = oldest.prefix(min(surplus, Self.removalsMax)).map { Self.forceDeleteStep($0.element) }
+    return ReconcilePlan(steps, order: .independent, requeueAfter: surplus > steps.count ? .zero : nil)
   }
 }

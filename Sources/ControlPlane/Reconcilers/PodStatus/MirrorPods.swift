@@ -5,11 +5,11 @@ public import ReconcilerKit
 
 /// Maintains a mirror pod in the API, including its status, for each static pod that a node
 /// reports. A deleted mirror pod is recreated, and the static pod is not affected.
-public struct MirrorPods: Reconciler {
+public struct MirrorPodReconciler: Reconciler {
   public let name = "mirror-pods"
   public let fieldManager = "kubelet"
   public let electsLeader = false
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.namespace), .objects(.node), .objects(.pod), .nodes,
   ]
 
@@ -31,25 +31,25 @@ public struct MirrorPods: Reconciler {
     guard let object = new ?? old else { return [] }
     switch object.key {
     case .actualPod(_, let uid): return uid.hasPrefix(Self.uidPrefix) ? [.key(object.key)] : []
-    case .heartbeat(let node): return Self.reports(view.entries(ofNode: node))
+    case .heartbeat(let node): return Self.staticPodReportKeys(view.entries(ofNode: node))
     case .object(let key) where key.kind == .pod:
       guard let uid = Self.staticPodUID(of: object), let node = object.pod?.node else { return [] }
       // The pod's next version may be waiting for the name.
-      return [.key(.actualPod(node: node, uid: uid))] + Self.reports(view.entries(ofNode: node))
+      return [.key(.actualPod(node: node, uid: uid))] + Self.staticPodReportKeys(view.entries(ofNode: node))
     case .object(let key) where key.kind == .node && old == nil:
-      return Self.reports(view.entries(ofNode: key.name))
+      return Self.staticPodReportKeys(view.entries(ofNode: key.name))
     default: return []
     }
   }
 
-  private static func reports(_ entries: some Sequence<StoredObject>) -> [WorkKey] {
+  private static func staticPodReportKeys(_ entries: some Sequence<StoredObject>) -> [WorkKey] {
     entries.compactMap { entry in
       guard case .actualPod(_, let uid) = entry.key, uid.hasPrefix(uidPrefix) else { return nil }
       return .key(entry.key)
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let reportKey) = key, case .actualPod(let node, let uid) = reportKey else {
       return .nothing
     }
@@ -65,24 +65,24 @@ public struct MirrorPods: Reconciler {
     }
     guard let report, manifest != nil, !mirror.meta.isBeingDeleted else {
       if mirror.meta.isBeingDeleted, !mirror.meta.finalizers.isEmpty { return .nothing }
-      return Plan([
+      return ReconcilePlan([
         Step([.delete(mirror, DeleteOptions(gracePeriodSeconds: 0))], guards: reportGuards)
       ])
     }
-    return PodStatusReconciler.merge(report, into: mirror, on: node, in: view, now: context.now)
+    return PodStatusReconciler.planStatusMerge(report, into: mirror, on: node, in: view, now: context.now)
   }
 
   private static func planCreation(
     _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [Guard], in view: ClusterView
-  ) -> Plan {
+  ) -> ReconcilePlan {
     let (name, namespace) = (manifest.metadata.name, manifest.metadata.namespace)
-    guard name.hasSuffix(bytes: "-" + node), let key = PodSources.key(.pod, name, in: namespace),
-      view[key] == nil, !manifest.spec.isEmpty, hasNoReferences(manifest.spec),
+    guard name.hasSuffix(bytes: "-" + node), let key = PodConfigSources.key(.pod, name, in: namespace),
+      view[key] == nil, !manifest.spec.isEmpty, hasNoAPIObjectReferences(manifest.spec),
       let owner = view[ObjectKey(.node, name: node)]
     else { return .nothing }
     // The creation of a namespace does not queue this key, so it is polled.
     guard view[ObjectKey(.namespace, name: namespace)] != nil else {
-      return Plan(requeueAfter: .seconds(10))
+      return ReconcilePlan(requeueAfter: .seconds(10))
     }
     var pod = CoreV1.Pod.empty
     pod.metadata = MetaV1.ObjectMeta {
@@ -97,12 +97,12 @@ public struct MirrorPods: Reconciler {
     pod.spec = manifest.spec
     pod.spec.nodeName = node
     pod.spec.tolerations.append(.init { ($0.operator, $0.effect) = ("Exists", "NoExecute") })
-    return Plan([Step([.create(.pod, pod.json)], guards: guards)])
+    return ReconcilePlan([Step([.create(.pod, pod.json)], guards: guards)])
   }
 
   /// Whether a spec refers to no API objects. A node may read the objects that its pods refer to,
   /// and controls its own reports, so a mirror pod must not refer to any.
-  private static func hasNoReferences(_ spec: CoreV1.PodSpec) -> Bool {
+  private static func hasNoAPIObjectReferences(_ spec: CoreV1.PodSpec) -> Bool {
     let references = PodReferences(of: CoreV1.Pod { $0.spec = spec })
     return spec.volumes.flatMap(\.json.members).allSatisfy { volumeFields.contains($0.name) }
       && spec.serviceAccountName.isEmpty && spec.serviceAccount.isEmpty

@@ -48,7 +48,7 @@ struct PodFailureEvents {
       let name = containers[index].name
       guard seen.insert(name).inserted else { continue }
       let before = earlier.first { $0.name == name }
-      guard let event = event(of: containers[index], before: before) else { continue }
+      guard let event = waitingErrorEvent(of: containers[index], before: before) else { continue }
       if first == nil {
         first = event
       } else if let before {
@@ -63,7 +63,7 @@ struct PodFailureEvents {
     let (reason, message) = (status.reason, status.message)
     guard !reason.isEmpty, reason != CoreV1.Pod(pod).status.reason else { return nil }
     switch status.phase {
-    case "Pending": return failure(message, reason: reason)
+    case "Pending": return makeFailureEvent(message, reason: reason)
     case "Failed" where message.hasPrefix(Self.rejectionPrefix):
       return PlannedEvent(
         regarding: pod, type: .warning, reason: reason,
@@ -77,7 +77,7 @@ struct PodFailureEvents {
   /// The prefix of the message with which a node rejects a pod (kubelet rejectPod).
   private static let rejectionPrefix = "Pod was rejected: "
 
-  private func event(of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?)
+  private func waitingErrorEvent(of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?)
     -> PlannedEvent?
   {
     guard let waiting = container.state.waiting else { return nil }
@@ -88,7 +88,7 @@ struct PodFailureEvents {
     else { return nil }
     // An error of the whole pod has one event, about the pod.
     if status.reason == reason, status.message == waiting.message { return nil }
-    guard reason == "CrashLoopBackOff" else { return failure(waiting.message, reason: reason) }
+    guard reason == "CrashLoopBackOff" else { return makeFailureEvent(waiting.message, reason: reason) }
     // The node records this event itself, except for host processes, which have no image.
     guard container.imageID.isEmpty else { return nil }
     let key = pod.objectKey
@@ -98,7 +98,7 @@ struct PodFailureEvents {
       message: "Back-off restarting failed container \(name) in pod \(podDescription)")
   }
 
-  private func failure(_ message: String, reason: String) -> PlannedEvent {
+  private func makeFailureEvent(_ message: String, reason: String) -> PlannedEvent {
     .warning(pod, "Failed", "Error: \(message.isEmpty ? reason : message)")
   }
 }

@@ -47,11 +47,11 @@ struct PodStatusMerge {
     // Another component may have recorded why the pod terminated.
     if !info.isTerminal || !reported.reason.isEmpty { status.reason = reported.reason }
     if !info.isTerminal || !reported.message.isEmpty { status.message = reported.message }
-    status.conditions = merging(reported, into: status.conditions)
+    status.conditions = mergingConditions(reported, into: status.conditions)
     return status
   }
 
-  private func merging(_ report: CoreV1.PodStatus, into current: [Condition]) -> [Condition] {
+  private func mergingConditions(_ report: CoreV1.PodStatus, into current: [Condition]) -> [Condition] {
     var conditions = current
     let reported = report.conditions
     for type in Self.nodeConditions {

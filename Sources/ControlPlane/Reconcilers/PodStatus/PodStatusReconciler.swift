@@ -12,7 +12,7 @@ public struct PodStatusReconciler: Reconciler {
   public let name = "pod-status"
   public let fieldManager = "kubelet"
   public let electsLeader = false
-  public let collections: [Collection] = [.objects(.pod), .nodes]
+  public let collections: [KeyCollection] = [.objects(.pod), .nodes]
 
   public init() {}
 
@@ -42,29 +42,29 @@ public struct PodStatusReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let reportKey) = key, case .actualPod(let node, let uid) = reportKey,
       let report = view[reportKey], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
       pod.pod?.node == node, let desired = view[.desiredPod(node: node, uid: uid)]
     else { return .nothing }
     if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, Self.hasStopped(report, desired) {
-      let removal = Intent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
-      return Plan([Step([removal], guards: [.unchanged(report)])])
+      let removal = WriteIntent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
+      return ReconcilePlan([Step([removal], guards: [.unchanged(report)])])
     }
     let isCurrent =
       pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
       && report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
       && CoreV1.Pod(desired).spec == CoreV1.Pod(pod).spec
       && desired.meta.isBeingDeleted == pod.meta.isBeingDeleted
-    return Self.merge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
+    return Self.planStatusMerge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
 
   /// Plans the write that updates a pod's status from its node's report. `isCurrent` is whether the
   /// node has seen the pod's generation.
-  static func merge(
+  static func planStatusMerge(
     _ report: StoredObject, into pod: StoredObject, on node: String, in view: ClusterView,
     now: WallTime, isCurrent: Bool = false
-  ) -> Plan {
+  ) -> ReconcilePlan {
     let heartbeat = StoreKey.heartbeat(node)
     let merge = PodStatusMerge(
       pod: pod, report: report, isNodeUnresponsive: view[heartbeat] == nil, now: now)
@@ -84,7 +84,7 @@ public struct PodStatusReconciler: Reconciler {
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return Plan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
+    return ReconcilePlan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
   }
 
   /// Whether the node has processed the deletion, and no container is running and no volume is

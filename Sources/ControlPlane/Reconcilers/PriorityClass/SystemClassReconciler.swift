@@ -4,10 +4,10 @@ public import ReconcilerKit
 
 /// Creates the system priority classes, at startup and whenever one is deleted (kube-apiserver's
 /// hook bootstrap-system-priority-classes).
-public struct SystemClassReconciler: Reconciler {
+public struct SystemPriorityClassReconciler: Reconciler {
   public let name = "priorityclass"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.priorityClass)]
+  public let collections: [KeyCollection] = [.objects(.priorityClass)]
 
   public init() {}
 
@@ -19,10 +19,10 @@ public struct SystemClassReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
-    let missing = SystemClasses.manifests.filter {
+  ) -> ReconcilePlan {
+    let missing = SystemPriorityClasses.manifests.filter {
       view[ObjectKey(.priorityClass, name: $0.name)] == nil
     }
-    return Plan(missing.map { Step([.create(.priorityClass, $0.json)]) }, order: .independent)
+    return ReconcilePlan(missing.map { Step([.create(.priorityClass, $0.json)]) }, order: .independent)
   }
 }

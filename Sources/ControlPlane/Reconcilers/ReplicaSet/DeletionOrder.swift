@@ -14,7 +14,7 @@ import Objects
 /// 8. younger, by powers of two
 ///
 /// Ties are broken by uid.
-struct DeletionOrder {
+struct PodDeletionOrder {
   private let pods: [StoredObject]
   private let ranks: [Rank]
 
@@ -39,7 +39,7 @@ struct DeletionOrder {
     ranks = pods.map { Self.rank(of: $0, related, now) }
   }
 
-  func first(_ count: Int) -> [StoredObject] {
+  func firstPodsToDelete(_ count: Int) -> [StoredObject] {
     let order = pods.indices.sorted { Self.precedes(ranks[$0], ranks[$1]) }
     return order.prefix(count).map { pods[$0] }
   }
@@ -50,9 +50,9 @@ struct DeletionOrder {
     let pod = object.pod
     let node = pod?.node ?? ""
     return Rank(
-      isBound: !node.isEmpty, phase: ordinal(pod?.phase ?? .pending),
+      isBound: !node.isEmpty, phase: phaseRank(pod?.phase ?? .pending),
       isReady: pod?.isReady ?? false,
-      cost: cost(object.meta.annotations["controller.kubernetes.io/pod-deletion-cost"]),
+      cost: parseDeletionCost(object.meta.annotations["controller.kubernetes.io/pod-deletion-cost"]),
       relatedPodCount: related[node] ?? 0, readyFor: log2Age(since: pod?.readySince, now),
       restarts: CoreV1.Pod(object).status.containerStatuses.map(\.restartCount).max() ?? 0,
       age: log2Age(since: object.meta.creationTime, now),
@@ -75,7 +75,7 @@ struct DeletionOrder {
     return left.uid < right.uid
   }
 
-  private static func ordinal(_ phase: PodSummary.Phase) -> Int {
+  private static func phaseRank(_ phase: PodSummary.Phase) -> Int {
     switch phase {
     case .pending: 0
     case .unknown: 1
@@ -85,7 +85,7 @@ struct DeletionOrder {
 
   /// Parses a 32-bit integer as Kubernetes does, without a plus sign or leading zeros. Returns 0 if
   /// it is invalid.
-  private static func cost(_ text: String?) -> Int32 {
+  private static func parseDeletionCost(_ text: String?) -> Int32 {
     guard let text, let first = text.utf8.first, let cost = Int32(text),
       text == "0" || first == UInt8(ascii: "-")
         || (UInt8(ascii: "1")...UInt8(ascii: "9")).contains(first)

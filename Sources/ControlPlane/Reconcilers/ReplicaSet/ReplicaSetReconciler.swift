@@ -32,10 +32,10 @@ public struct ReplicaSetReconciler: WorkloadController {
 
   public func plan(
     for set: StoredObject, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let spec = ReplicaSetSpec(set) else { return .nothing }
     if set.meta.isBeingDeleted {
-      return Self.updateTerminatingStatus(set, spec, in: view, now: context.now)
+      return Self.planTerminatingStatus(set, spec, in: view, now: context.now)
     }
     let claimed = ControllerRefManager(
       .pod, by: set, matching: spec.selector, in: view, where: \.isActivePod)
@@ -50,61 +50,61 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var pause: Duration?
     if missing > 0 {
-      let all = ControllerRefManager.controlled(.pod, by: set, in: view)
-      let end = ReplacementBackoff.end(after: all, replicas: Int(spec.replicas), now: context.now)
-      pause = end.map { context.wait(until: $0) }
+      let all = ControllerRefManager.controlledObjects(.pod, by: set, in: view)
+      let end = ReplacementBackoff.earliestCreationTime(after: all, replicas: Int(spec.replicas), now: context.now)
+      pause = end.map { context.cappedDelay(until: $0) }
     }
     if pause != nil || !control.canCreatePods(in: view) { missing = 0 }
     if surplus > 0 {
-      let order = DeletionOrder(pods, related: related(to: set, in: view), now: context.now)
-      steps += order.first(min(surplus, PodControl.burst)).map { control.delete($0) }
+      let order = PodDeletionOrder(pods, related: relatedPodCountsByNode(to: set, in: view), now: context.now)
+      steps += order.firstPodsToDelete(min(surplus, PodControl.burst)).map { control.deleteStep($0) }
     } else if missing > 0 {
       for _ in 0..<min(missing, control.creationsMax) {
-        let name = ObjectNames.generated("\(set.meta.name)-", &context.random)
-        steps.append(control.create(spec.template.pod(named: name, of: set)))
+        let name = ObjectNames.generateName("\(set.meta.name)-", &context.random)
+        steps.append(control.createStep(spec.template.makePod(named: name, of: set)))
       }
     }
     // The pods' transactions compare the ReplicaSet, so the status is updated in a later plan.
     if !steps.isEmpty {
-      return .burst(of: steps)
+      return .limitedToBurst(of: steps)
     }
-    let status = Self.status(of: set, spec, pods, counts, in: view)
+    let status = Self.withUpdatedStatus(of: set, spec, pods, counts, in: view)
     if !set.isEquivalent(to: status.json) {
       steps.append(Step([.updateStatus(from: set, to: status.json)]))
     }
-    return Plan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
+    return ReconcilePlan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
   /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)
     else { return .nothing }
-    let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
+    let pods = ControllerRefManager.controlledObjects(.pod, by: set, in: view).filter(\.isActivePod)
     let needsMorePods = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var updated = Self.status(of: set, spec, pods, counts, in: view)
+    var updated = Self.withUpdatedStatus(of: set, spec, pods, counts, in: view)
     var conditions = AppsV1.ReplicaSet(set).status.conditions
     var event: PlannedEvent?
     // Only the first failure is reported.
     if !conditions.isTrue(Self.failureCondition) {
-      let warning = PodControl(of: set).failure(rejection, creating: needsMorePods)
+      let warning = PodControl(of: set).rejectionEvent(rejection, creating: needsMorePods)
       conditions.set(
         .init(Self.failureCondition, "True", warning.reason, rejection.message), at: context.now)
       event = warning
     }
     updated.status.conditions = conditions
     if set.isEquivalent(to: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
+    return ReconcilePlan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
   }
 
   /// The condition type apps/v1 ReplicaSetReplicaFailure.
   static let failureCondition = "ReplicaFailure"
 
   /// Returns the number of active pods on each node, across all ReplicaSets of the same controller.
-  private func related(to set: StoredObject, in view: ClusterView) -> [String: Int] {
+  private func relatedPodCountsByNode(to set: StoredObject, in view: ClusterView) -> [String: Int] {
     var sets = [set]
     if let controller = set.meta.controller {
       sets = view.dependents(of: controller.uid).filter {
@@ -114,7 +114,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var counts: [String: Int] = [:]
     for set in sets {
-      for pod in ControllerRefManager.controlled(.pod, by: set, in: view) where pod.isActivePod {
+      for pod in ControllerRefManager.controlledObjects(.pod, by: set, in: view) where pod.isActivePod {
         if let node = pod.pod?.node, !node.isEmpty { counts[node, default: 0] += 1 }
       }
     }
@@ -124,17 +124,17 @@ public struct ReplicaSetReconciler: WorkloadController {
   // MARK: - Status
 
   /// For a set that is being deleted, updates the pod counts without changing any pod.
-  private static func updateTerminatingStatus(
+  private static func planTerminatingStatus(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
-  ) -> Plan {
-    let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
+  ) -> ReconcilePlan {
+    let pods = ControllerRefManager.controlledObjects(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
-    let status = status(of: set, spec, pods, counts, in: view).json
+    let status = withUpdatedStatus(of: set, spec, pods, counts, in: view).json
     return set.isEquivalent(to: status)
-      ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
+      ? .nothing : ReconcilePlan([Step([.updateStatus(from: set, to: status)])])
   }
 
-  private static func status(
+  private static func withUpdatedStatus(
     of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts,
     in view: ClusterView
   ) -> AppsV1.ReplicaSet {
@@ -150,7 +150,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     status.readyReplicas = Int64(counts.ready)
     status.availableReplicas = Int64(counts.available)
     if set.objectKey?.kind == .replicaSet {
-      let all = ControllerRefManager.controlled(.pod, by: set, in: view)
+      let all = ControllerRefManager.controlledObjects(.pod, by: set, in: view)
       status.terminatingReplicas = Int64(
         all.count { $0.meta.isBeingDeleted && $0.pod?.isTerminal == false })
     }

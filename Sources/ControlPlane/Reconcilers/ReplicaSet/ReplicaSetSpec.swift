@@ -13,7 +13,7 @@ struct ReplicaSetSpec {
     guard let selector = LabelSelector(ofWorkload: set) else { return nil }
     let spec = AppsV1.ReplicaSet(set).spec
     self.selector = selector
-    template = ConfigurationPins.resolved(spec.template)
+    template = ConfigurationPins.substitutingPinnedCopies(spec.template)
     replicas = spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, spec.minReadySeconds)
   }

@@ -14,12 +14,12 @@ public import ReconcilerKit
 public struct QuotaReconciler: Reconciler {
   public let name = "resourcequota"
   public let electsLeader = true
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
 
   /// Objects of these kinds are counted.
   public init(kinds: [Kind] = Kind.all) {
-    let counted = kinds.filter { QuotaCount.counts($0) || $0 == .customResourceDefinition }
-    collections = .of(Set(counted + [.resourceQuota]).sorted())
+    let counted = kinds.filter { QuotaStatusCalculator.isCounted($0) || $0 == .customResourceDefinition }
+    collections = .collections(Set(counted + [.resourceQuota]).sorted())
   }
 
   // MARK: - Watched changes
@@ -27,13 +27,13 @@ public struct QuotaReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    guard let key = (new ?? old)?.objectKey, QuotaCount.counts(key.kind) else { return [] }
+    guard let key = (new ?? old)?.objectKey, QuotaStatusCalculator.isCounted(key.kind) else { return [] }
     let quotas = view.objects(.resourceQuota, in: key.namespace)
     guard !quotas.isEmpty else { return [] }
-    if key.kind == .resourceQuota { return Self.keys(ofQuota: key, old, new, quotas) }
+    if key.kind == .resourceQuota { return Self.affectedQuotaKeys(ofQuota: key, old, new, quotas) }
     guard Self.mayChangeUsage(old, new) else { return [] }
     return quotas.filter { quota in
-      guard QuotaCount.applies(quota, key.kind) else { return false }
+      guard QuotaStatusCalculator.appliesToKind(quota, key.kind) else { return false }
       // The quota was already charged when the object was created.
       let isCharged = old == nil && quota.modRevision >= new?.createRevision ?? .max
       return !isCharged
@@ -47,14 +47,14 @@ public struct QuotaReconciler: Reconciler {
   /// Returns the keys for a change of a quota, including other quotas that count quotas. Every
   /// change causes a recount: a previous leader may have missed a deletion, and if the quota's
   /// watch lags, a deletion may have been compared with the usage before a charge.
-  private static func keys(
+  private static func affectedQuotaKeys(
     ofQuota key: ObjectKey, _ old: StoredObject?, _ new: StoredObject?,
     _ quotas: ArraySlice<StoredObject>
   ) -> [WorkKey] {
     var keys: [WorkKey] = []
     if new != nil { keys.append(.object(key)) }
     guard old == nil || new == nil else { return keys }
-    for quota in quotas where QuotaCount.applies(quota, .resourceQuota) {
+    for quota in quotas where QuotaStatusCalculator.appliesToKind(quota, .resourceQuota) {
       if !keys.contains(.key(quota.key)) { keys.append(.key(quota.key)) }
     }
     return keys
@@ -72,12 +72,12 @@ public struct QuotaReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let key) = key, let quota = view[key], !quota.meta.isBeingDeleted else {
       return .nothing
     }
     guard view.syncedRevision >= quota.modRevision else { return .waiting(for: quota.modRevision) }
-    guard let counted = QuotaCount.recalculated(quota, in: view) else { return .nothing }
-    return Plan([Step([.updateStatus(from: quota, to: counted)])])
+    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else { return .nothing }
+    return ReconcilePlan([Step([.updateStatus(from: quota, to: counted)])])
   }
 }

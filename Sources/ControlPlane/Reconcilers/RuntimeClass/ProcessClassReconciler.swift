@@ -4,10 +4,10 @@ public import ReconcilerKit
 
 /// Creates the RuntimeClass `process`, with which a pod runs as host processes, at startup and
 /// whenever it is deleted.
-public struct ProcessClassReconciler: Reconciler {
+public struct ProcessRuntimeClassReconciler: Reconciler {
   public let name = "runtimeclass"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.runtimeClass)]
+  public let collections: [KeyCollection] = [.objects(.runtimeClass)]
 
   private static let key = ObjectKey(.runtimeClass, name: "process")
 
@@ -21,11 +21,11 @@ public struct ProcessClassReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard view[Self.key] == nil else { return .nothing }
     let runtimeClass = NodeV1.RuntimeClass {
       ($0.metadata.name, $0.handler) = (Self.key.name, "process")
     }
-    return Plan([Step([.create(.runtimeClass, runtimeClass.json)])])
+    return ReconcilePlan([Step([.create(.runtimeClass, runtimeClass.json)])])
   }
 }

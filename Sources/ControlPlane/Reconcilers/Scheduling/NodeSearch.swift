@@ -3,16 +3,16 @@ import Objects
 
 /// Finds the best node for a pod without evaluating all nodes each time.
 struct NodeSearch {
-  private var rankings: [Template: NodeRanking] = [:]
+  private var rankings: [RankingKey: NodeRanking] = [:]
   /// The number of nodes examined for each template that has no ranking yet.
-  private var examinedCounts: [Template: Int] = [:]
+  private var examinedCounts: [RankingKey: Int] = [:]
   /// Each sample starts where the last one ended, so that all nodes are considered evenly.
   private var nextNodeIndex = 0
 
   /// The part of a pod's signature that a ranking depends on.
-  private struct Template: Hashable {
+  private struct RankingKey: Hashable {
     let requirements: PodRequirements
-    let siblings: Siblings?
+    let siblings: SiblingGroup?
     let images: [String]
     let scheduler: String
   }
@@ -21,8 +21,8 @@ struct NodeSearch {
   private static let examinedCountsMax = 4096
 
   /// Returns the index of a node with the highest score, or nil if no node is feasible.
-  mutating func best(
-    for signature: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
+  mutating func bestNodeIndex(
+    for signature: PodSchedulingSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
     in snapshot: SchedulerSnapshot, random: inout PRNG
   ) -> Int? {
     for name in [signature.nominatedNode, signature.requirements.pinnedNode] {
@@ -30,27 +30,27 @@ struct NodeSearch {
       if filters.isFeasible(snapshot.nodes[index]) { return index }
     }
     guard signature.requirements.pinnedNode == nil else { return nil }
-    let template = Template(
+    let template = RankingKey(
       requirements: signature.requirements, siblings: signature.siblings, images: signature.images,
       scheduler: signature.scheduler)
     let isPlain = filters.volumes == nil && filters.devices == nil && filters.topology.isEmpty
     let ranked =
       isPlain
-      ? rankings[template]?.candidates(for: signature, profile, in: snapshot, random: &random) : nil
-    let candidates = ranked ?? sample(filters, profile, in: snapshot, for: isPlain ? template : nil)
+      ? rankings[template]?.bestCandidates(for: signature, profile, in: snapshot, random: &random) : nil
+    let candidates = ranked ?? sampleFeasibleNodes(filters, profile, in: snapshot, for: isPlain ? template : nil)
     let best = NodeScores(
       signature: signature, topology: filters.topology, profile: profile, candidates: candidates,
       snapshot: snapshot
     ).best
-    return best.count > 1 ? best[random.below(best.count)] : best.first
+    return best.count > 1 ? best[random.randomBelow(best.count)] : best.first
   }
 
-  private mutating func sample(
+  private mutating func sampleFeasibleNodes(
     _ filters: NodeFilters, _ profile: SchedulerProfile, in snapshot: SchedulerSnapshot,
-    for template: Template?
+    for template: RankingKey?
   ) -> CandidateNodes {
     let count = snapshot.nodes.count
-    let sampleSize = profile.sampleSize(of: count)
+    let sampleSize = profile.nodesToScoreCount(of: count)
     var (indexes, examined) = ([Int](), 0)
     while examined < count, indexes.count < sampleSize {
       let index = (nextNodeIndex + examined) % count
@@ -63,7 +63,7 @@ struct NodeSearch {
   }
 
   /// Building a ranking examines every node, so it is built once sampling has cost as much.
-  private mutating func recordSample(examined: Int, for template: Template, nodeCount: Int) {
+  private mutating func recordSample(examined: Int, for template: RankingKey, nodeCount: Int) {
     if examinedCounts.count == Self.examinedCountsMax { examinedCounts = [:] }
     examinedCounts[template, default: 0] += examined
     guard examinedCounts[template, default: 0] >= nodeCount else { return }

@@ -3,10 +3,10 @@ import Objects
 
 /// The properties of a pod that affect its placement. Pods with equal signatures get the same
 /// result.
-struct PodSignature: Hashable {
+struct PodSchedulingSignature: Hashable {
   let requirements: PodRequirements
-  let podClass: PodClass
-  let siblings: Siblings?
+  let podClass: PodEquivalenceClass
+  let siblings: SiblingGroup?
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
   let mayPreempt: Bool

@@ -16,7 +16,7 @@ public struct Scheduler: Reconciler {
   public let fieldManager = "kube-scheduler"
   public let electsLeader = true
   public let eventSource = "default-scheduler"
-  public let collections: [Collection]
+  public let collections: [KeyCollection]
   let configuration: SchedulerConfiguration
 
   /// The `schedulerName` of the default profile.
@@ -32,7 +32,7 @@ public struct Scheduler: Reconciler {
   public init(_ configuration: SchedulerConfiguration = .init(), kinds: [Kind] = Kind.all) {
     self.configuration = configuration
     let optional = Self.optionalKinds.filter(kinds.contains)
-    collections = ([.pod, .node, .namespace] + optional).map(Collection.objects)
+    collections = ([.pod, .node, .namespace] + optional).map(KeyCollection.objects)
   }
 
   /// Requests a plan after any change that could make a pod schedulable. The index tracks which
@@ -41,7 +41,7 @@ public struct Scheduler: Reconciler {
     -> [WorkKey]
   {
     guard !view.pods(onNode: "").isEmpty else { return [] }
-    if [old, new].contains(where: { $0.map(isWaiting) ?? false }) { return [.everything] }
+    if [old, new].contains(where: { $0.map(awaitsScheduling) ?? false }) { return [.everything] }
     var changes = ClusterChanges()
     changes.record(old: old, new: new)
     return changes.isEmpty ? [] : [.everything]
@@ -51,7 +51,7 @@ public struct Scheduler: Reconciler {
     SchedulerIndex(for: self, of: view)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard key == .everything else { return .nothing }
     let hasIndex = context.index != nil
     var index = context.index.take() as? SchedulerIndex ?? SchedulerIndex(for: self, of: view)
@@ -60,7 +60,7 @@ public struct Scheduler: Reconciler {
     return plan
   }
 
-  func isWaiting(_ pod: StoredObject) -> Bool {
+  func awaitsScheduling(_ pod: StoredObject) -> Bool {
     guard let info = pod.pod, info.node.isEmpty, !info.isGated, !info.isTerminal else {
       return false
     }

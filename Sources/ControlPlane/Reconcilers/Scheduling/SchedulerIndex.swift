@@ -11,7 +11,7 @@ struct SchedulerIndex: ViewIndex {
   private var search = NodeSearch()
   private var changes = ClusterChanges()
   private var provisioning = ProvisioningBackoff()
-  private var deviceBackoff = DeviceBackoff()
+  private var deviceBackoff = DeviceSearchBackoff()
   /// The capacity that the last plan reserved. A pod may have been unschedulable only because of
   /// it.
   private var assumedPods: [StoreKey: (resident: AssignedPod, node: String)] = [:]
@@ -24,7 +24,7 @@ struct SchedulerIndex: ViewIndex {
 
   init(for scheduler: Scheduler, of view: ClusterView) {
     (self.scheduler, snapshot) = (scheduler, SchedulerSnapshot(view))
-    for pod in view.pods(onNode: "") where scheduler.isWaiting(pod) {
+    for pod in view.pods(onNode: "") where scheduler.awaitsScheduling(pod) {
       view.beginProcessing(.key(pod.key))
       queue.replace(nil, by: pod)
       assumedPods[pod.key] = pod.nominatedNode.map { (AssignedPod(pod, state: .nominated), $0) }
@@ -36,23 +36,23 @@ struct SchedulerIndex: ViewIndex {
     if queue.hasUnschedulable { changes.record(old: old, new: new) }
     provisioning.update(old: old, new: new)
     guard (new ?? old)?.objectKey?.kind == .pod else { return }
-    queue.replace(old, by: new.flatMap { scheduler.isWaiting($0) ? $0 : nil })
+    queue.replace(old, by: new.flatMap { scheduler.awaitsScheduling($0) ? $0 : nil })
   }
 
-  mutating func plan(in view: ClusterView, context: inout PlanContext) -> Plan {
+  mutating func plan(in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     for assigned in snapshot.removeDeletedUnreadablePods(in: view) {
       changes.recordRemoval(of: assigned, from: assigned.node)
     }
-    queue.reactivate(by: changes, in: snapshot)
+    queue.reactivateBuckets(by: changes, in: snapshot)
     changes = ClusterChanges()
-    var plan = Plan(order: .independent)
+    var plan = ReconcilePlan(order: .independent)
     var round = SchedulingRound(view, scheduler.configuration.profiles, context)
-    let (cursors, start) = (cursors(in: view), round.checkpoint)
+    let (cursors, start) = (activeBucketCursors(in: view), round.checkpoint)
     // The values are swapped rather than copied, so that the round mutates them in place.
     swap(&round.snapshot, &snapshot)
     swap(&round.search, &search)
     round.deviceBackoff = deviceBackoff
-    scheduleAll(cursors, in: &round, view, into: &plan)
+    scheduleQueuedPods(cursors, in: &round, view, into: &plan)
     deviceBackoff = round.deviceBackoff
     view.beginProcessing(.everything)
     let current = round.assumedPods
@@ -62,13 +62,13 @@ struct SchedulerIndex: ViewIndex {
     context = round.context
     updateAssumedPods(current, in: view)
     if !changes.isEmpty { plan.requeueAfter = .zero }
-    queue.addReportSteps(
+    queue.addUnschedulableReportSteps(
       in: &plan, stepsMax: 2 * Self.placementsMax, reserved: Set(assumedPods.keys), now: context.now
     )
-    return plan == Plan(order: .independent) ? .nothing : plan
+    return plan == ReconcilePlan(order: .independent) ? .nothing : plan
   }
 
-  private func cursors(in view: ClusterView) -> Heap<QueueCursor> {
+  private func activeBucketCursors(in view: ClusterView) -> Heap<QueueCursor> {
     var cursors = Heap<QueueCursor>()
     for number in queue.active.sorted() {
       guard let pod = queue.buckets[number]?.pods.first else { continue }
@@ -92,9 +92,9 @@ struct SchedulerIndex: ViewIndex {
     return pods.sorted { $0.pod?.priority ?? 0 > $1.pod?.priority ?? 0 }
   }
 
-  private mutating func scheduleAll(
+  private mutating func scheduleQueuedPods(
     _ first: Heap<QueueCursor>, in round: inout SchedulingRound, _ view: ClusterView,
-    into plan: inout Plan
+    into plan: inout ReconcilePlan
   ) {
     var (cursors, verdicts) = (first, 0)
     let nominatedPods = nominatedPods
@@ -105,23 +105,23 @@ struct SchedulerIndex: ViewIndex {
         return plan.requeueAfter = .zero
       }
       while let pod = unreserved.first, pod.pod?.priority ?? 0 >= cursor.priority {
-        round.reserve(for: pod)
+        round.reserveCapacity(for: pod)
         unreserved.removeFirst()
       }
       var pods = [bucket.pods[cursor.position]]
-      if let delay = round.deviceBackoff.delay(of: pods[0].meta.namespace, now: round.context.now),
+      if let delay = round.deviceBackoff.remainingDelay(of: pods[0].meta.namespace, now: round.context.now),
         bucket.pods.contains(where: { $0.pod?.resourceClaims.isEmpty == false })
       {
         plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
         continue
       }
-      var failure: SchedulingVerdict?
+      var failure: UnschedulableVerdict?
       var steps: [Step] = []
       attempts += 1
       switch bucket.name {
       case .equivalent(let signature):
         let placement = round.schedule(pods[0], as: signature)
-        steps = round.steps(for: pods[0], placement)
+        steps = round.placementSteps(for: pods[0], placement)
         if case .unschedulable(let verdict) = placement {
           failure = verdict
         } else if cursor.position + 1 < bucket.pods.count {
@@ -143,7 +143,7 @@ struct SchedulerIndex: ViewIndex {
       } else if let failure {
         queue.markUnschedulable(cursor.bucket, because: failure)
         verdicts += round.snapshot.nodes.count
-      } else if let delay = pods.compactMap({ provisioning.delay(of: $0, now: round.context.now) })
+      } else if let delay = pods.compactMap({ provisioning.remainingDelay(of: $0, now: round.context.now) })
         .max()
       {
         plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)

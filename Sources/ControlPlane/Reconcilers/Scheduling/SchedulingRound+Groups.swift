@@ -5,7 +5,7 @@ import ReconcilerKit
 extension SchedulingRound {
   enum GroupPlacement {
     case steps([Step])
-    case unschedulable(SchedulingVerdict)
+    case unschedulable(UnschedulableVerdict)
   }
 
   /// Schedules the waiting pods of a group. No pod is bound until enough of them can be, and
@@ -21,10 +21,10 @@ extension SchedulingRound {
       return .unschedulable(groupVerdict(text))
     }
     let before = checkpoint
-    var (placements, failure) = ([(pod: StoredObject, Placement)](), SchedulingVerdict?.none)
-    var (failedSignatures, reportSteps) = ([PodSignature: SchedulingVerdict](), [Step]())
+    var (placements, failure) = ([(pod: StoredObject, Placement)](), UnschedulableVerdict?.none)
+    var (failedSignatures, reportSteps) = ([PodSchedulingSignature: UnschedulableVerdict](), [Step]())
     for pod in pods {
-      let signature = PodSignature(pod)
+      let signature = PodSchedulingSignature(pod)
       endReservation(of: pod.key)
       let placement =
         failedSignatures[signature].map(Placement.unschedulable) ?? schedule(pod, as: signature)
@@ -50,13 +50,13 @@ extension SchedulingRound {
       reportSteps
         + placements.flatMap { pod, placement in
           guard Int64(ready) < missing, case .node(let nodeIndex, _) = placement else {
-            return steps(for: pod, placement)
+            return placementSteps(for: pod, placement)
           }
           return nominationSteps(of: pod, at: nodeIndex, waiting)
         })
   }
 
-  private func groupVerdict(_ text: String) -> SchedulingVerdict {
-    SchedulingVerdict(text, by: "Coscheduling", nodes: snapshot.nodes.count)
+  private func groupVerdict(_ text: String) -> UnschedulableVerdict {
+    UnschedulableVerdict(text, by: "Coscheduling", nodes: snapshot.nodes.count)
   }
 }

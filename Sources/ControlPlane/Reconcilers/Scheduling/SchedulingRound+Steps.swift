@@ -4,10 +4,10 @@ import ReconcilerKit
 extension SchedulingRound {
   /// A preempting pod is nominated first, and its victims are evicted in a later plan. The capacity
   /// is thus reserved before it is freed, even across a scheduler failover.
-  mutating func steps(for pod: StoredObject, _ placement: Placement) -> [Step] {
+  mutating func placementSteps(for pod: StoredObject, _ placement: Placement) -> [Step] {
     switch placement {
     case .node(let nodeIndex, let guards):
-      [bind(pod, to: snapshot.nodes[nodeIndex], guards: guards)]
+      [bindStep(pod, to: snapshot.nodes[nodeIndex], guards: guards)]
     case .awaitsClaims(let steps): steps
     case .preempting(let choice, let verdict?):
       nominationSteps(of: pod, at: choice.nodeIndex, verdict)
@@ -16,7 +16,7 @@ extension SchedulingRound {
     }
   }
 
-  func nominationSteps(of pod: StoredObject, at nodeIndex: Int, _ verdict: SchedulingVerdict)
+  func nominationSteps(of pod: StoredObject, at nodeIndex: Int, _ verdict: UnschedulableVerdict)
     -> [Step]
   {
     let node = snapshot.nodes[nodeIndex].name
@@ -26,7 +26,7 @@ extension SchedulingRound {
     return report.step.map { [$0] } ?? []
   }
 
-  private func bind(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
+  private func bindStep(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
     Step(
       [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)] + guards,
       event: PlannedEvent(
@@ -34,11 +34,11 @@ extension SchedulingRound {
         message: "Successfully assigned \(pod.qualifiedName) to \(node.name)"))
   }
 
-  private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.Choice) -> [Step]
+  private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.NodeAndVictims) -> [Step]
   {
     let node = snapshot.nodes[choice.nodeIndex]
     var options = DeleteOptions()
-    options.disruption = Disruption(
+    options.disruption = PodDisruptionReason(
       reason: "PreemptionByScheduler",
       message: "\(pod.schedulerName): preempting to accommodate a higher priority pod")
     return choice.victims.compactMap { victim in

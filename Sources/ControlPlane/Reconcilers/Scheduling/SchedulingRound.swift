@@ -7,7 +7,7 @@ import ReconcilerKit
 struct SchedulingRound {
   var snapshot = SchedulerSnapshot()
   var search = NodeSearch()
-  var deviceBackoff = DeviceBackoff()
+  var deviceBackoff = DeviceSearchBackoff()
   private(set) var assumedPods: [AssumedPod] = []
   /// The node index of each nominated pod that has not been scheduled yet, and whose capacity is
   /// reserved until then.
@@ -21,7 +21,7 @@ struct SchedulingRound {
   private var victims: Set<StoreKey> = []
   /// The topology counts of the last signature. Equivalent pods are usually consecutive, and reuse
   /// them.
-  private var last: (applicant: PodSignature, around: TopologyCounts)?
+  private var last: (applicant: PodSchedulingSignature, around: TopologyCounts)?
 
   /// A pod that is not bound yet, but has capacity reserved on a node.
   struct AssumedPod {
@@ -34,8 +34,8 @@ struct SchedulingRound {
     /// The pod is scheduled again after these writes to its claims.
     case awaitsClaims([Step])
     /// The verdict is nil if the pod is already nominated for that node.
-    case preempting(Preemption.Choice, SchedulingVerdict?)
-    case unschedulable(SchedulingVerdict)
+    case preempting(Preemption.NodeAndVictims, UnschedulableVerdict?)
+    case unschedulable(UnschedulableVerdict)
   }
 
   /// The state that `undo` restores.
@@ -71,7 +71,7 @@ struct SchedulingRound {
 
   /// Reserves a nominated pod's capacity until it is scheduled. Otherwise an earlier pod could use
   /// the freed capacity, and force a second preemption.
-  mutating func reserve(for pod: StoredObject) {
+  mutating func reserveCapacity(for pod: StoredObject) {
     guard let nodeIndex = pod.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }) else { return }
     snapshot.add(AssignedPod(pod, state: .nominated), at: nodeIndex)
     (reservations[pod.key], last) = (nodeIndex, nil)
@@ -85,32 +85,32 @@ struct SchedulingRound {
 
   /// Filters and scores the nodes, and picks randomly among the best. If none is feasible, tries
   /// preemption.
-  mutating func schedule(_ pod: StoredObject, as signature: PodSignature) -> Placement {
+  mutating func schedule(_ pod: StoredObject, as signature: PodSchedulingSignature) -> Placement {
     view.beginProcessing(.key(pod.key))
     endReservation(of: pod.key)
-    let placement = decide(pod, signature)
+    let placement = decidePlacement(pod, signature)
     if case .preempting(let choice, _) = placement {
       for victim in choice.victims {
         victims.insert(victim.pod.key)
-        budgets.spend(on: victim.pod)
+        budgets.consumeBudget(on: victim.pod)
       }
       assume(AssignedPod(pod, state: .nominated), at: choice.nodeIndex)
     }
     return placement
   }
 
-  private mutating func decide(_ pod: StoredObject, _ signature: PodSignature) -> Placement {
-    var filters = filters(signature)
+  private mutating func decidePlacement(_ pod: StoredObject, _ signature: PodSchedulingSignature) -> Placement {
+    var filters = makeNodeFilters(signature)
     var plugin = "VolumeBinding"
-    let budget = DeviceBudget()
+    let budget = DeviceSearchBudget()
     defer { deviceBackoff.charge(budget.usedReserve, to: pod.meta.namespace, now: context.now) }
     do {
-      filters.volumes = try volumes.filter(for: pod)
+      filters.volumes = try volumes.makeVolumeFilter(for: pod)
       plugin = "DynamicResources"
-      filters.devices = try devices.filter(for: pod, budget: budget)
+      filters.devices = try devices.makeDeviceFilter(for: pod, budget: budget)
     } catch {
       return .unschedulable(
-        SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
+        UnschedulableVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
     }
     let profile = profiles[signature.scheduler] ?? SchedulerProfile()
     var random =
@@ -120,13 +120,13 @@ struct SchedulingRound {
     if filters.volumes?.mayCreateLocalVolume == true {
       var strict = filters
       strict.volumes?.requiresLocalSpace = true
-      found = search.best(for: signature, strict, profile, in: snapshot, random: &random)
+      found = search.bestNodeIndex(for: signature, strict, profile, in: snapshot, random: &random)
     }
     found =
-      found ?? search.best(for: signature, filters, profile, in: snapshot, random: &random)
+      found ?? search.bestNodeIndex(for: signature, filters, profile, in: snapshot, random: &random)
     if let found { return reserveNode(pod, filters, at: found) }
     let releases = filters.devices.map { devices.releaseSteps($0, for: pod) } ?? []
-    return releases.isEmpty ? preempt(signature, filters, profile) : .awaitsClaims(releases)
+    return releases.isEmpty ? attemptPreemption(signature, filters, profile) : .awaitsClaims(releases)
   }
 
   private mutating func reserveNode(_ pod: StoredObject, _ filters: NodeFilters, at nodeIndex: Int)
@@ -136,17 +136,17 @@ struct SchedulingRound {
     var (steps, guards, isReady) = ([Step](), [Guard](), true)
     if let claims = filters.volumes {
       (steps, guards, isReady) = (
-        volumes.reserve(claims, on: snapshot.nodes[nodeIndex]), claims.guards, claims.isReady
+        volumes.reserveVolumes(claims, on: snapshot.nodes[nodeIndex]), claims.guards, claims.isReady
       )
     }
     if let claims = filters.devices {
-      steps += devices.reserve(claims, for: pod, on: snapshot.nodes[nodeIndex])
-      if let more = devices.guards(of: claims, for: pod) { guards += more } else { isReady = false }
+      steps += devices.reserveDevices(claims, for: pod, on: snapshot.nodes[nodeIndex])
+      if let more = devices.bindingGuards(of: claims, for: pod) { guards += more } else { isReady = false }
     }
     return isReady ? .node(nodeIndex, guards: guards) : .awaitsClaims(steps)
   }
 
-  private mutating func filters(_ signature: PodSignature) -> NodeFilters {
+  private mutating func makeNodeFilters(_ signature: PodSchedulingSignature) -> NodeFilters {
     let known = last?.applicant == signature ? last?.around : nil
     let topology = known ?? TopologyCounts(of: signature, in: snapshot)
     last = (signature, topology)
@@ -155,12 +155,12 @@ struct SchedulingRound {
 
   private mutating func assume(_ assigned: AssignedPod, at nodeIndex: Int) {
     snapshot.add(assigned, at: nodeIndex)
-    last?.around.count(assigned.podClass, on: snapshot.nodes[nodeIndex], by: 1)
+    last?.around.adjustCounts(assigned.podClass, on: snapshot.nodes[nodeIndex], by: 1)
     assumedPods.append(AssumedPod(assigned: assigned, nodeIndex: nodeIndex))
   }
 
-  private mutating func preempt(
-    _ signature: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
+  private mutating func attemptPreemption(
+    _ signature: PodSchedulingSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
   ) -> Placement {
     var preemption = Preemption(for: signature, filters)
     if context.plantedBug.is(.equalsPreempted) { preemption.priorityLimit += 1 }
@@ -168,19 +168,19 @@ struct SchedulingRound {
     let hasLowerPriorityPods = snapshot.hasPod(below: preemption.priorityLimit)
     guard profile.preempts, hasLowerPriorityPods || signature.nominatedNode != nil,
       !snapshot.nodes.isEmpty
-    else { return .unschedulable(SchedulingVerdict(filters, snapshot)) }
+    else { return .unschedulable(UnschedulableVerdict(filters, snapshot)) }
     guard signature.mayPreempt else {
-      return .unschedulable(SchedulingVerdict(filters, snapshot, preemption: .notEligible))
+      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: .notEligible))
     }
-    let first = context.random.below(snapshot.nodes.count)
-    switch preemption.choose(in: snapshot, from: first, earlierVictims: victims, budgets: &budgets)
+    let first = context.random.randomBelow(snapshot.nodes.count)
+    switch preemption.chooseNodeAndVictims(in: snapshot, from: first, earlierVictims: victims, budgets: &budgets)
     {
     case .success(let choice):
       let isNewNomination = snapshot.nodes[choice.nodeIndex].name != signature.nominatedNode
-      return .preempting(choice, isNewNomination ? SchedulingVerdict(filters, snapshot) : nil)
+      return .preempting(choice, isNewNomination ? UnschedulableVerdict(filters, snapshot) : nil)
     case .failure(let failure):
-      let reason: SchedulingVerdict.PreemptionFailure = failure == .budget ? .budget : .notHelpful
-      return .unschedulable(SchedulingVerdict(filters, snapshot, preemption: reason))
+      let reason: UnschedulableVerdict.PreemptionFailure = failure == .budget ? .budget : .notHelpful
+      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: reason))
     }
   }
 }

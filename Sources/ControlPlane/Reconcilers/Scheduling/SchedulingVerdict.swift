@@ -4,14 +4,14 @@ import Objects
 
 /// The user-facing explanation of why a pod is unschedulable, with each node's reason. Built once
 /// for all equivalent pods.
-struct SchedulingVerdict: Equatable {
+struct UnschedulableVerdict: Equatable {
   /// The number of nodes for each reason, in Kubernetes' format (scheduler framework FitError).
   private(set) var message: String
   /// `{"nodes":{"n1":"NodeResourcesFit: Insufficient cpu"},"more":7}`
   let json: String
   private(set) var preemption: PreemptionFailure?
 
-  private struct NodeResult {
+  private struct NodeRejection {
     let node: String
     /// The failures of the first filter that rejected the node.
     let failures: [FilterFailure]
@@ -32,13 +32,13 @@ struct SchedulingVerdict: Equatable {
     let pinned = filters.requirements.pinnedNode.flatMap { snapshot.nodeIndexes[$0] }
     let results = snapshot.nodes.indices.map { index in
       let isEvaluated = pinned == nil || pinned == index
-      return NodeResult(
+      return NodeRejection(
         node: snapshot.nodes[index].name,
-        failures: isEvaluated ? filters.failures(by: snapshot.nodes[index]) : [.pinnedElsewhere])
+        failures: isEvaluated ? filters.firstFilterFailures(by: snapshot.nodes[index]) : [.pinnedElsewhere])
     }
     self.preemption = preemption
-    message = Self.message(results) + (preemption.map { " preemption: \($0.rawValue)." } ?? "")
-    json = JSONValue.object(Self.listing(results.sorted { $0.node < $1.node })).text()
+    message = Self.summaryMessage(results) + (preemption.map { " preemption: \($0.rawValue)." } ?? "")
+    json = JSONValue.object(Self.reasonsByNodeJSON(results.sorted { $0.node < $1.node })).text()
   }
 
   /// Creates a verdict for a reason that applies to all nodes.
@@ -47,22 +47,22 @@ struct SchedulingVerdict: Equatable {
     json = (["all": .string("\(plugin): \(reason)")] as JSONValue).text()
   }
 
-  func prefaced(by text: String) -> SchedulingVerdict {
+  func prefaced(by text: String) -> UnschedulableVerdict {
     var verdict = self
     verdict.message = "\(text): \(message)"
     return verdict
   }
 
   /// Returns whether another message has the same reasons, ignoring the counts.
-  func hasReasons(of other: String) -> Bool {
-    func tokens(_ text: String) -> [Substring] {
+  func hasSameReasons(of other: String) -> Bool {
+    func reasonWords(_ text: String) -> [Substring] {
       text.split { " ,.".contains($0) }.filter { !$0.allSatisfy { $0.isNumber || $0 == "/" } }
         .sorted()
     }
-    return tokens(message) == tokens(other)
+    return reasonWords(message) == reasonWords(other)
   }
 
-  private static func message(_ results: [NodeResult]) -> String {
+  private static func summaryMessage(_ results: [NodeRejection]) -> String {
     guard !results.isEmpty else { return "no nodes available to schedule pods" }
     var counts: [FilterFailure: Int] = [:]
     for result in results {
@@ -72,7 +72,7 @@ struct SchedulingVerdict: Equatable {
     return "0/\(results.count) nodes are available: \(reasons.joined(separator: ", "))."
   }
 
-  private static func listing(_ results: [NodeResult]) -> JSONObject {
+  private static func reasonsByNodeJSON(_ results: [NodeRejection]) -> JSONObject {
     var nodes = JSONObject()
     for result in results.prefix(listedMax) {
       let reasons = result.failures.map(\.reason).joined(separator: ", ")

@@ -10,7 +10,7 @@ import ReconcilerKit
 /// limit the load from many pending pods.
 struct UnschedulableReport {
   let pod: StoredObject
-  let verdict: SchedulingVerdict
+  let verdict: UnschedulableVerdict
   /// The node on which pods are being preempted for this pod.
   var nominatedNode: String?
   let now: WallTime
@@ -52,7 +52,7 @@ struct UnschedulableReport {
     changed.status.nominatedNodeName = nominatedNode ?? ""
     let event = PlannedEvent(
       regarding: pod, type: .warning, reason: "FailedScheduling", message: verdict.message)
-    let hasNewReasons = !verdict.hasReasons(of: condition?.message ?? "")
+    let hasNewReasons = !verdict.hasSameReasons(of: condition?.message ?? "")
     return Step([.updateStatus(from: pod, to: changed.json)], event: hasNewReasons ? event : nil)
   }
 

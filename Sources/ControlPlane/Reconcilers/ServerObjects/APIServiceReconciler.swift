@@ -8,7 +8,7 @@ public import ReconcilerKit
 public struct APIServiceReconciler: Reconciler {
   public let name = "apiservice-registration"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.apiService)]
+  public let collections: [KeyCollection] = [.objects(.apiService)]
 
   static let label = "kube-aggregator.kubernetes.io/automanaged"
 
@@ -51,9 +51,9 @@ public struct APIServiceReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard key == .everything else { return .nothing }
-    let intents = Self.objects.compactMap { key, desired -> Intent? in
+    let intents = Self.objects.compactMap { key, desired -> WriteIntent? in
       guard let old = view[key] else { return .create(.apiService, desired) }
       // An APIService without the label is user-managed. `kubectl apply` adds a Service and keeps
       // the label.
@@ -65,6 +65,6 @@ public struct APIServiceReconciler: Reconciler {
       updated.spec = spec
       return .update(from: old, to: updated.json)
     }
-    return Plan(intents.map { Step([$0]) }, order: .independent)
+    return ReconcilePlan(intents.map { Step([$0]) }, order: .independent)
   }
 }

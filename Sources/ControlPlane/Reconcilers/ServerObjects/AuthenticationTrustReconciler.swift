@@ -10,7 +10,7 @@ public import ReconcilerKit
 public struct AuthenticationTrustReconciler: Reconciler {
   public let name = "cluster-authentication"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.configMap), .objects(.namespace)]
+  public let collections: [KeyCollection] = [.objects(.configMap), .objects(.namespace)]
 
   static let key = ObjectKey(
     .configMap, namespace: "kube-system", name: "extension-apiserver-authentication")
@@ -31,21 +31,21 @@ public struct AuthenticationTrustReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard view[ObjectKey(.namespace, name: Self.key.namespace)] != nil else { return .nothing }
     let existing = view[Self.key]
     var map = CoreV1.ConfigMap(existing?.json ?? Self.key.emptyObject)
-    let data = merged(map.data)
+    let data = addingMissingEntries(map.data)
     guard data != map.data, existing?.meta.isBeingDeleted != true else { return .nothing }
     map.data = data
     let object = map.json
-    return Plan([
+    return ReconcilePlan([
       Step([existing.map { .update(from: $0, to: object) } ?? .create(.configMap, object)])
     ])
   }
 
   /// Returns the data with the missing entries added. Entries that others added are preserved.
-  private func merged(_ current: StringMap) -> StringMap {
+  private func addingMissingEntries(_ current: StringMap) -> StringMap {
     var data = current
     Self.add(certificates: info.clientCertificates, to: &data["client-ca-file"])
     guard !info.proxyCertificates.isEmpty else { return data }

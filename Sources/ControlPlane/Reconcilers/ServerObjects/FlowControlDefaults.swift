@@ -21,19 +21,19 @@ struct FlowControlDefaults: Sendable {
       let tokens = line.split(byte: " ").map(String.init)
       switch tokens[0] {
       case "level":
-        objects.append((ObjectKey(.priorityLevel, name: tokens[1]), Self.level(tokens)))
+        objects.append((ObjectKey(.priorityLevel, name: tokens[1]), Self.parsePriorityLevel(tokens)))
       case "flow":
-        objects.append((ObjectKey(.flowSchema, name: tokens[1]), Self.flow(tokens)))
+        objects.append((ObjectKey(.flowSchema, name: tokens[1]), Self.parseFlowSchema(tokens)))
       default:
         let last = objects.count - 1
-        objects[last].object.edit("spec") { Self.add(tokens, to: &$0) }
+        objects[last].object.editMember("spec") { Self.addRuleLine(tokens, to: &$0) }
       }
     }
     self.objects = objects
     byKey = Dictionary(uniqueKeysWithValues: objects.map { ($0.key, $0.object) })
   }
 
-  private static func object(_ name: String, _ spec: JSONObject) -> JSONObject {
+  private static func makeObject(_ name: String, _ spec: JSONObject) -> JSONObject {
     let annotations = JSONObject([.init(name: autoupdateAnnotation, value: "true")])
     return JSONObject([
       .init(
@@ -42,17 +42,17 @@ struct FlowControlDefaults: Sendable {
     ])
   }
 
-  private static func number(_ text: String) -> JSONValue {
+  private static func parseNumber(_ text: String) -> JSONValue {
     guard let number = Int64(text) else { preconditionFailure("no number: \(text)") }
     return .number(number)
   }
 
-  private static func level(_ tokens: [String]) -> JSONObject {
+  private static func parsePriorityLevel(_ tokens: [String]) -> JSONObject {
     var bounds = JSONObject()
-    bounds["nominalConcurrencyShares"] = number(tokens[3])
-    bounds["lendablePercent"] = number(tokens[4])
+    bounds["nominalConcurrencyShares"] = parseNumber(tokens[3])
+    bounds["lendablePercent"] = parseNumber(tokens[4])
     guard tokens[2] == "Limited" else {
-      return object(
+      return makeObject(
         tokens[1],
         JSONObject([
           .init(name: "type", value: .string(tokens[2])),
@@ -64,43 +64,43 @@ struct FlowControlDefaults: Sendable {
       bounds["limitResponse"] = [
         "type": "Queue",
         "queuing": [
-          "queues": number(tokens[5]), "handSize": number(tokens[6]),
-          "queueLengthLimit": number(tokens[7]),
+          "queues": parseNumber(tokens[5]), "handSize": parseNumber(tokens[6]),
+          "queueLengthLimit": parseNumber(tokens[7]),
         ],
       ]
     }
-    return object(
+    return makeObject(
       tokens[1],
       JSONObject([
         .init(name: "type", value: "Limited"), .init(name: "limited", value: .object(bounds)),
       ]))
   }
 
-  private static func flow(_ tokens: [String]) -> JSONObject {
+  private static func parseFlowSchema(_ tokens: [String]) -> JSONObject {
     var spec = JSONObject()
     spec["priorityLevelConfiguration"] = ["name": .string(tokens[2])]
-    spec["matchingPrecedence"] = number(tokens[3])
+    spec["matchingPrecedence"] = parseNumber(tokens[3])
     if tokens.count > 4 { spec["distinguisherMethod"] = ["type": .string(tokens[4])] }
-    return object(tokens[1], spec)
+    return makeObject(tokens[1], spec)
   }
 
   /// Adds one line to the schema's only rule.
-  private static func add(_ tokens: [String], to spec: inout JSONObject) {
+  private static func addRuleLine(_ tokens: [String], to spec: inout JSONObject) {
     var rule = spec["rules"]?[0]?.object ?? JSONObject()
-    func strings(_ token: String) -> JSONValue {
+    func parseStringList(_ token: String) -> JSONValue {
       .strings(token.split(byte: ",").map { $0 == "core" ? "" : String($0) })
     }
     if tokens[0] == "from" {
-      rule["subjects"] = .array(tokens.dropFirst().map(subject))
+      rule["subjects"] = .array(tokens.dropFirst().map(parseSubject))
     } else if tokens[1] == "at" {
       rule["nonResourceRules"] = [
-        ["verbs": strings(tokens[0]), "nonResourceURLs": strings(tokens[2])]
+        ["verbs": parseStringList(tokens[0]), "nonResourceURLs": parseStringList(tokens[2])]
       ]
     } else {
       var resources = JSONObject()
-      resources["verbs"] = strings(tokens[0])
-      resources["apiGroups"] = strings(tokens[1])
-      resources["resources"] = strings(tokens[2])
+      resources["verbs"] = parseStringList(tokens[0])
+      resources["apiGroups"] = parseStringList(tokens[1])
+      resources["resources"] = parseStringList(tokens[2])
       if tokens.last == "everywhere" { resources["clusterScope"] = true }
       resources["namespaces"] = ["*"]
       let others = rule["resourceRules"]?.array ?? []
@@ -109,7 +109,7 @@ struct FlowControlDefaults: Sendable {
     spec["rules"] = [.object(rule)]
   }
 
-  private static func subject(_ text: String) -> JSONValue {
+  private static func parseSubject(_ text: String) -> JSONValue {
     let parts = text.split(byte: "/").map(String.init)
     switch parts[0] {
     case "User": return ["kind": "User", "user": ["name": .string(parts[1])]]

@@ -10,7 +10,7 @@ public import ReconcilerKit
 public struct FlowControlReconciler: Reconciler {
   public let name = "flow-control"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.flowSchema), .objects(.priorityLevel)]
+  public let collections: [KeyCollection] = [.objects(.flowSchema), .objects(.priorityLevel)]
 
   /// The objects whose specs cannot be overridden, because some requests would then match nothing.
   private static let mandatory: Set<String> = ["catch-all", "exempt"]
@@ -23,23 +23,23 @@ public struct FlowControlReconciler: Reconciler {
     guard let key = (new ?? old)?.objectKey else { return [] }
     // The creation or deletion of a level affects the schemas that refer to it.
     guard key.kind == .priorityLevel, old == nil || new == nil else { return [.object(key)] }
-    let schemas = view.objects(.flowSchema).filter { Self.level(of: $0) == key.name }
+    let schemas = view.objects(.flowSchema).filter { Self.priorityLevelName(of: $0) == key.name }
     return [.object(key)] + schemas.map { .key($0.key) }
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     switch key {
     case .everything:
       let missing = FlowControlDefaults.kubernetes.objects.filter { view[$0.key] == nil }
-      return Plan(missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
+      return ReconcilePlan(missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
     case .key(.object(let key)):
       let desired = FlowControlDefaults.kubernetes[key]
       guard let existing = view[key] else {
-        return desired.map { Plan([Step([.create(key.kind, $0)])]) } ?? .nothing
+        return desired.map { ReconcilePlan([Step([.create(key.kind, $0)])]) } ?? .nothing
       }
-      if let desired, let step = Self.restoreStep(of: existing, to: desired) { return Plan([step]) }
+      if let desired, let step = Self.restoreStep(of: existing, to: desired) { return ReconcilePlan([step]) }
       return key.kind == .flowSchema
         ? Self.planDanglingCondition(existing, in: view, context) : .nothing
     case .key: return .nothing
@@ -65,14 +65,14 @@ public struct FlowControlReconciler: Reconciler {
     return Step([.update(from: existing, to: object)])
   }
 
-  private static func level(of schema: StoredObject) -> String {
+  private static func priorityLevelName(of schema: StoredObject) -> String {
     schema.json["spec"]?["priorityLevelConfiguration"]?["name"]?.string ?? ""
   }
 
   private static func planDanglingCondition(
     _ schema: StoredObject, in view: ClusterView, _ context: PlanContext
-  ) -> Plan {
-    let level = level(of: schema)
+  ) -> ReconcilePlan {
+    let level = priorityLevelName(of: schema)
     let exists = view[ObjectKey(.priorityLevel, name: level)] != nil
     let text =
       "This FlowSchema references the PriorityLevelConfiguration object named \"\(level)\" "
@@ -83,6 +83,6 @@ public struct FlowControlReconciler: Reconciler {
         text + (exists ? "and it exists" : "but there is no such object")),
       at: context.now)
     if updated.json == schema.json { return .nothing }
-    return Plan([Step([.updateStatus(from: schema, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: schema, to: updated.json)])])
   }
 }

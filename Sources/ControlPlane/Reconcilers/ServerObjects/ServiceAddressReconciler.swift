@@ -13,7 +13,7 @@ public import Registry
 public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.ipAddress), .objects(.service), .objects(.serviceCIDR), .allocations,
   ]
 
@@ -31,13 +31,13 @@ public struct ServiceAddressReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    if let new, Self.missingService(of: new, in: view) != nil {
-      return [.key(new.key)] + Self.keys(for: new.key)
+    if let new, Self.missingServiceKey(of: new, in: view) != nil {
+      return [.key(new.key)] + Self.affectedWorkKeys(for: new.key)
     }
-    return Self.keys(for: (new ?? old)?.key)
+    return Self.affectedWorkKeys(for: (new ?? old)?.key)
   }
 
-  private static func keys(for changed: StoreKey?) -> [WorkKey] {
+  private static func affectedWorkKeys(for changed: StoreKey?) -> [WorkKey] {
     switch changed {
     case .allocation(.clusterAddress, let address):
       [.object(ObjectKey(.ipAddress, name: address))]
@@ -52,28 +52,28 @@ public struct ServiceAddressReconciler: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     switch key {
     case .everything, .key(.object(Self.range)): syncServiceCIDR(in: view, context)
     case .key(.object(let key)): Self.syncIPAddress(key, in: view)
-    case .key(let key): Self.release(key, in: view)
+    case .key(let key): Self.planAllocationRelease(key, in: view)
     }
   }
 
   // MARK: - Allocations without a Service
 
   /// Releases an address or node port whose Service was deleted while it was unreadable.
-  private static func release(_ key: StoreKey, in view: ClusterView) -> Plan {
-    guard let allocation = view[key], let service = missingService(of: allocation, in: view) else {
+  private static func planAllocationRelease(_ key: StoreKey, in view: ClusterView) -> ReconcilePlan {
+    guard let allocation = view[key], let service = missingServiceKey(of: allocation, in: view) else {
       return .nothing
     }
     guard view.syncedRevision >= allocation.modRevision else {
       return .waiting(for: allocation.modRevision)
     }
-    return Plan([Step([.remove(allocation)], guards: [.absent(service)])])
+    return ReconcilePlan([Step([.remove(allocation)], guards: [.absent(service)])])
   }
 
-  private static func missingService(of allocation: StoredObject, in view: ClusterView) -> StoreKey?
+  private static func missingServiceKey(of allocation: StoredObject, in view: ClusterView) -> StoreKey?
   {
     guard case .allocation(let pool, _) = allocation.key, pool != .cloudBalancer,
       let namespace = allocation.json["namespace"]?.string,
@@ -85,12 +85,12 @@ public struct ServiceAddressReconciler: Reconciler {
 
   // MARK: - ServiceCIDR
 
-  private func syncServiceCIDR(in view: ClusterView, _ context: PlanContext) -> Plan {
+  private func syncServiceCIDR(in view: ClusterView, _ context: PlanContext) -> ReconcilePlan {
     guard let existing = view[Self.range] else {
       let range = NetworkingV1.ServiceCIDR {
         ($0.metadata.name, $0.spec.cidrs) = (Self.range.name, networks)
       }
-      return Plan([Step([.create(.serviceCIDR, range.json)])])
+      return ReconcilePlan([Step([.create(.serviceCIDR, range.json)])])
     }
     guard !existing.meta.isBeingDeleted else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(existing)
@@ -98,17 +98,17 @@ public struct ServiceAddressReconciler: Reconciler {
     let listed = updated.spec.cidrs
     if !listed.isEmpty, listed.count < networks.count {
       updated.spec.cidrs += networks.dropFirst(listed.count)
-      return Plan([Step([.update(from: existing, to: updated.json)])])
+      return ReconcilePlan([Step([.update(from: existing, to: updated.json)])])
     }
     updated.status.conditions.set(
       .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
     if existing.isEquivalent(to: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: existing, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: existing, to: updated.json)])])
   }
 
   // MARK: - IPAddress
 
-  private static func syncIPAddress(_ key: ObjectKey, in view: ClusterView) -> Plan {
+  private static func syncIPAddress(_ key: ObjectKey, in view: ClusterView) -> ReconcilePlan {
     let allocation = StoreKey.allocation(.clusterAddress, name: key.name)
     let existing = view[key]
     guard let allocated = view[allocation] else {
@@ -116,7 +116,7 @@ public struct ServiceAddressReconciler: Reconciler {
       guard let existing, existing.meta.labels[managerLabel] == manager,
         !existing.meta.isBeingDeleted
       else { return .nothing }
-      return Plan([Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])])
+      return ReconcilePlan([Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])])
     }
     let parent = NetworkingV1.ParentReference {
       $0.resource = "services"
@@ -130,11 +130,11 @@ public struct ServiceAddressReconciler: Reconciler {
         familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
       address.spec.parentRef = parent
-      return Plan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])])
+      return ReconcilePlan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])])
     }
     var updated = NetworkingV1.IPAddress(existing)
     guard updated.spec.parentRef != parent, !existing.meta.isBeingDeleted else { return .nothing }
     updated.spec.parentRef = parent
-    return Plan([Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])])
+    return ReconcilePlan([Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])])
   }
 }

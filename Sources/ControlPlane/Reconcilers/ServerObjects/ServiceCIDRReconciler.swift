@@ -9,7 +9,7 @@ import Registry
 public struct ServiceCIDRReconciler: Reconciler {
   public let name = "service-cidr"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.serviceCIDR), .objects(.node), .allocations]
+  public let collections: [KeyCollection] = [.objects(.serviceCIDR), .objects(.node), .allocations]
 
   static let finalizer = "networking.k8s.io/service-cidr-finalizer"
 
@@ -23,7 +23,7 @@ public struct ServiceCIDRReconciler: Reconciler {
       .map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, key != ServiceRanges.published, let object = view[key]
     else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(object)
@@ -33,23 +33,23 @@ public struct ServiceCIDRReconciler: Reconciler {
       guard view.syncedRevision >= object.modRevision else {
         return .waiting(for: object.modRevision)
       }
-      guard let address = Self.address(needing: object, in: view) else {
+      guard let address = Self.allocatedAddress(needing: object, in: view) else {
         return isProtected
-          ? Plan([Step([.removingFinalizer(object, named: Self.finalizer)])]) : .nothing
+          ? ReconcilePlan([Step([.removingFinalizer(object, named: Self.finalizer)])]) : .nothing
       }
       ready = Condition(
         "Ready", "False", "Terminating", "a Service still has the address \(address)")
     } else if !isProtected {
       updated.metadata.finalizers.append(Self.finalizer)
-      return Plan([Step([.update(from: object, to: updated.json)])])
+      return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
     } else if !updated.status.conditions.isTrue("Ready"),
-      let problem = Self.problem(with: object, in: view)
+      let problem = Self.overlapMessage(with: object, in: view)
     {
       ready = Condition("Ready", "False", "Unusable", problem)
     }
     updated.status.conditions.set(ready, at: context.now)
     if object.isEquivalent(to: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: object, to: updated.json)])])
+    return ReconcilePlan([Step([.updateStatus(from: object, to: updated.json)])])
   }
 
   private static func ranges(of object: StoredObject) -> [IPRange] {
@@ -57,9 +57,9 @@ public struct ServiceCIDRReconciler: Reconciler {
   }
 
   /// Proxies reject all other traffic to a service range, so it must contain no nodes or pods.
-  private static func problem(with object: StoredObject, in view: ClusterView) -> String? {
+  private static func overlapMessage(with object: StoredObject, in view: ClusterView) -> String? {
     let own = ranges(of: object)
-    if own.first(of: .v6) != nil, ServiceRanges().asPublished(in: view).ipv6 == nil {
+    if own.first(of: .v6) != nil, ServiceRanges().includingServiceCIDRs(in: view).ipv6 == nil {
       return "an IPv6 range requires a dual-stack cluster"
     }
     for node in view.objects(.node) {
@@ -73,7 +73,7 @@ public struct ServiceCIDRReconciler: Reconciler {
   }
 
   /// Returns an allocated address that is in this ServiceCIDR and in none that remains.
-  private static func address(needing object: StoredObject, in view: ClusterView) -> IPAddress? {
+  private static func allocatedAddress(needing object: StoredObject, in view: ClusterView) -> IPAddress? {
     let own = ranges(of: object)
     let others = view.objects(.serviceCIDR).filter { !$0.meta.isBeingDeleted }.flatMap(ranges)
     for allocation in view.objects(in: .allocations) {

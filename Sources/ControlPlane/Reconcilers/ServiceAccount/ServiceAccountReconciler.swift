@@ -7,23 +7,23 @@ public import ReconcilerKit
 public struct ServiceAccountReconciler: Reconciler {
   public let name = "serviceaccount"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.namespace), .objects(.serviceAccount)]
+  public let collections: [KeyCollection] = [.objects(.namespace), .objects(.serviceAccount)]
 
   public init() {}
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.keys(of: .serviceAccount, named: "default", old: old, new: new)
+    PerNamespaceObject.affectedNamespaceKeys(of: .serviceAccount, named: "default", old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard let namespace = PerNamespaceObject.activeNamespace(key, in: view) else { return .nothing }
     let account = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     guard view[account] == nil else { return .nothing }
-    return Plan([Step([.create(.serviceAccount, account.emptyObject)])])
+    return ReconcilePlan([Step([.create(.serviceAccount, account.emptyObject)])])
   }
 }
 
@@ -32,9 +32,9 @@ public struct ServiceAccountReconciler: Reconciler {
 public struct RootCertificatePublisher: Reconciler {
   public let name = "root-ca-certificate-publisher"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.namespace), .objects(.configMap)]
+  public let collections: [KeyCollection] = [.objects(.namespace), .objects(.configMap)]
 
-  private static let configMapName = PodSources.rootCertificates
+  private static let configMapName = PodConfigSources.rootCertificates
   private static let descriptionAnnotation = "kubernetes.io/description"
   private static let descriptionText =
     "Contains a CA bundle that can be used to verify the kube-apiserver when using internal "
@@ -50,12 +50,12 @@ public struct RootCertificatePublisher: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.keys(of: .configMap, named: Self.configMapName, old: old, new: new)
+    PerNamespaceObject.affectedNamespaceKeys(of: .configMap, named: Self.configMapName, old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard !certificates.isEmpty, let namespace = PerNamespaceObject.activeNamespace(key, in: view)
     else {
       return .nothing
@@ -68,16 +68,16 @@ public struct RootCertificatePublisher: Reconciler {
       map.metadata.annotations[Self.descriptionAnnotation] = Self.descriptionText
     }
     let object = map.json
-    guard let old else { return Plan([Step([.create(.configMap, object)])]) }
+    guard let old else { return ReconcilePlan([Step([.create(.configMap, object)])]) }
     guard object != old.json, !old.meta.isBeingDeleted else { return .nothing }
-    return Plan([Step([.update(from: old, to: object)])])
+    return ReconcilePlan([Step([.update(from: old, to: object)])])
   }
 }
 
 /// Shared logic for objects that every namespace must have.
 private enum PerNamespaceObject {
   /// Returns the key of the namespace if it, or the named object in it, has changed.
-  static func keys(
+  static func affectedNamespaceKeys(
     of kind: Kind, named name: String, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }

@@ -5,10 +5,10 @@ public import ReconcilerKit
 
 /// Fills each Secret of the type `kubernetes.io/service-account-token` with a token, and deletes it
 /// with its service account (kube-controller-manager's token controller).
-public struct TokenSecrets: Reconciler {
+public struct TokenSecretReconciler: Reconciler {
   public let name = "serviceaccount-token"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.event), .objects(.secret), .objects(.serviceAccount),
   ]
   private let certificates: String
@@ -37,7 +37,7 @@ public struct TokenSecrets: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let key) = key, let secret = view[key], !secret.meta.isBeingDeleted,
       CoreV1.Secret(secret).type == SecretTokenClaims.secretType
     else { return .nothing }
@@ -47,7 +47,7 @@ public struct TokenSecrets: Reconciler {
     if let uid = secret.meta.annotations[Self.uidAnnotation], !uid.isEmpty, uid != account?.meta.uid
     {
       guard !view.isUnreadable(.object(owner)) else { return .nothing }
-      return Plan([Step([.delete(secret, DeleteOptions())], guards: guards)])
+      return ReconcilePlan([Step([.delete(secret, DeleteOptions())], guards: guards)])
     }
     // The account may be in the next manifest of the same `kubectl apply`.
     guard let account else { return .nothing }
@@ -65,6 +65,6 @@ public struct TokenSecrets: Reconciler {
     updated.data["namespace"] = Base64.encode(Bytes(secret.meta.namespace))
     updated.metadata.annotations[Self.uidAnnotation] = account.meta.uid
     return secret.isEquivalent(to: updated.json)
-      ? .nothing : Plan([Step([.update(from: secret, to: updated.json)], guards: guards)])
+      ? .nothing : ReconcilePlan([Step([.update(from: secret, to: updated.json)], guards: guards)])
   }
 }

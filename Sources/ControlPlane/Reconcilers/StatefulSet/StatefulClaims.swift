@@ -7,8 +7,8 @@ import ReconcilerKit
 ///
 /// Claims are not deleted directly. A claim to be deleted gets the set or its pod as its owner, and
 /// the garbage collector deletes it after that owner.
-struct StatefulClaims {
-  private let members: StatefulMembers
+struct StatefulSetClaims {
+  private let members: StatefulSetPods
   private let view: ClusterView
   private let templates: [CoreV1.PersistentVolumeClaim]
   private let deletesWithSet: Bool
@@ -16,7 +16,7 @@ struct StatefulClaims {
 
   private var statefulSet: StoredObject { members.set.object }
 
-  init(_ members: StatefulMembers, in view: ClusterView) {
+  init(_ members: StatefulSetPods, in view: ClusterView) {
     self.members = members
     self.view = view
     templates = members.spec.volumeClaimTemplates
@@ -26,17 +26,17 @@ struct StatefulClaims {
   }
 
   /// Returns the claims for a new pod, or nil while one is missing or about to be deleted.
-  func usable(by identity: StatefulIdentity) -> [StoredObject]? {
-    let claims = templates.compactMap { claim(from: $0, of: identity) }.filter { claim in
+  func usableClaims(by identity: StatefulPodIdentity) -> [StoredObject]? {
+    let claims = templates.compactMap { existingClaim(from: $0, of: identity) }.filter { claim in
       !claim.meta.isBeingDeleted
-        && !claim.meta.owners.contains { isOwn($0, identity) && $0.uid != statefulSet.meta.uid }
+        && !claim.meta.owners.contains { isSetOrPodOwner($0, identity) && $0.uid != statefulSet.meta.uid }
     }
     return claims.count == templates.count ? claims : nil
   }
 
   /// Creates the claims that an ordinal lacks, as many as fit in one plan.
-  func createSteps(for identity: StatefulIdentity) -> [Step] {
-    let missing = templates.filter { claim(from: $0, of: identity) == nil }
+  func createSteps(for identity: StatefulPodIdentity) -> [Step] {
+    let missing = templates.filter { existingClaim(from: $0, of: identity) == nil }
     guard !missing.isEmpty else { return [] }
     return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
       let name = identity.claimName(for: template)
@@ -48,8 +48,8 @@ struct StatefulClaims {
       // An operator may set itself as the controller in the template, and a claim can have only
       // one.
       let hasNoController = !template.metadata.ownerReferences.contains { $0.controller == true }
-      if deletesWithSet, hasNoController, let owner = reference(to: statefulSet) {
-        claim.json = claim.json.adding(owner: owner)
+      if deletesWithSet, hasNoController, let owner = controllerReference(to: statefulSet) {
+        claim.json = claim.json.addingReference(owner: owner)
       }
       let message =
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
@@ -61,47 +61,47 @@ struct StatefulClaims {
 
   /// Sets the claims' owners according to the policy. This includes the set's claims without a pod,
   /// so that a change to `Retain` also protects them.
-  func ownerChanges() -> [Step] {
+  func ownerUpdateSteps() -> [Step] {
     guard !templates.isEmpty else { return [] }
-    let owned = ControllerRefManager.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
+    let owned = ControllerRefManager.controlledObjects(.persistentVolumeClaim, by: statefulSet, in: view)
     let ordinals = Set(owned.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
       members.pods.keys)
     return ordinals.sorted().map(members.identity).flatMap { identity in
-      templates.compactMap { claim(from: $0, of: identity) }.compactMap {
-        ownerChange(of: $0, identity)
+      templates.compactMap { existingClaim(from: $0, of: identity) }.compactMap {
+        ownerUpdateStep(of: $0, identity)
       }
     }
   }
 
-  private func ownerChange(of claim: StoredObject, _ identity: StatefulIdentity) -> Step? {
+  private func ownerUpdateStep(of claim: StoredObject, _ identity: StatefulPodIdentity) -> Step? {
     guard !claim.meta.isBeingDeleted else { return nil }
     var owner = deletesWithSet ? statefulSet : nil
     if deletesWhenScaled, !members.desiredOrdinals.contains(identity.ordinal) {
       owner = members.pods[identity.ordinal]?.object ?? owner
     }
     // A claim with another controller must not be deleted with this set.
-    if let controller = claim.meta.controller, !isOwn(controller, identity) { owner = nil }
-    let desired = owner.flatMap(reference)
-    let current = claim.meta.owners.filter { isOwn($0, identity) }
+    if let controller = claim.meta.controller, !isSetOrPodOwner(controller, identity) { owner = nil }
+    let desired = owner.flatMap(controllerReference)
+    let current = claim.meta.owners.filter { isSetOrPodOwner($0, identity) }
     guard current.first != desired || current.count > 1 else { return nil }
-    var changed = current.reduce(claim.json) { $0.without(owner: $1.uid) }
-    if let desired { changed = changed.adding(owner: desired) }
+    var changed = current.reduce(claim.json) { $0.removingReference(owner: $1.uid) }
+    if let desired { changed = changed.addingReference(owner: desired) }
     return Step([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
   }
 
-  private func claim(from template: CoreV1.PersistentVolumeClaim, of identity: StatefulIdentity)
+  private func existingClaim(from template: CoreV1.PersistentVolumeClaim, of identity: StatefulPodIdentity)
     -> StoredObject?
   {
     view[statefulSet.siblingKey(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 
   /// Returns whether an owner is the set or the ordinal's pod, or an earlier one of the same name.
-  private func isOwn(_ owner: OwnerReference, _ identity: StatefulIdentity) -> Bool {
+  private func isSetOrPodOwner(_ owner: OwnerReference, _ identity: StatefulPodIdentity) -> Bool {
     (owner.kind, owner.name) == (Kind.pod.name, identity.podName)
       || (owner.kind, owner.name) == (Kind.statefulSet.name, statefulSet.meta.name)
   }
 
-  private func reference(to owner: StoredObject) -> OwnerReference? {
+  private func controllerReference(to owner: StoredObject) -> OwnerReference? {
     owner.objectKey.map { .controller(owner, $0) }
   }
 }

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 /// The stable identity of a StatefulSet ordinal: its pod name, labels and claim names.
-struct StatefulIdentity {
+struct StatefulPodIdentity {
   let set: StoredObject
   let ordinal: Int64
 
@@ -19,7 +19,7 @@ struct StatefulIdentity {
   }
 
   /// Returns the pod for a revision. Its claims replace the template's volumes of the same name.
-  func pod(of revision: ControllerRevision) -> CoreV1.Pod {
+  func makePod(of revision: ControllerRevision) -> CoreV1.Pod {
     var labels = labels
     labels[ControllerRevision.podLabel] = revision.label
     let spec = AppsV1.StatefulSet(set).spec
@@ -30,7 +30,7 @@ struct StatefulIdentity {
       }
     }
     let names = Set(claims.map(\.name))
-    var pod = revision.template.pod(named: podName, of: set, labels: labels)
+    var pod = revision.template.makePod(named: podName, of: set, labels: labels)
     pod.spec.hostname = podName
     pod.spec.subdomain = spec.serviceName
     pod.spec.volumes = claims + pod.spec.volumes.filter { !names.contains($0.name) }
@@ -38,7 +38,7 @@ struct StatefulIdentity {
   }
 
   /// Restores the labels on a pod that was adopted or edited. Returns nil if it has them all.
-  func relabel(_ pod: StoredObject) -> Step? {
+  func restoreLabelsStep(_ pod: StoredObject) -> Step? {
     let lacking = labels.filter { pod.meta.labels[$0.key] != $0.value }
     guard !lacking.isEmpty else { return nil }
     var changed = CoreV1.Pod(pod)

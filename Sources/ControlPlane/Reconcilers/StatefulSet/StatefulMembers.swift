@@ -3,8 +3,8 @@ import JSON
 import Objects
 
 /// The pods of a StatefulSet by ordinal, with its desired ordinals and revisions.
-struct StatefulMembers {
-  let set: SetSnapshot
+struct StatefulSetPods {
+  let set: WorkloadSetSnapshot
   let spec: AppsV1.StatefulSetSpec
   /// The settings of the rolling update, or nil if the strategy is `OnDelete`.
   let rollingUpdate: AppsV1.RollingUpdateStatefulSetStrategy?
@@ -13,9 +13,9 @@ struct StatefulMembers {
   let partitionOrdinal: Int64
   /// The revision that was last rolled out to all pods, or else the first one.
   let current: ControllerRevision
-  let pods: [Int64: SetPod]
+  let pods: [Int64: WorkloadSetPod]
 
-  init(_ set: SetSnapshot) {
+  init(_ set: WorkloadSetSnapshot) {
     self.set = set
     spec = AppsV1.StatefulSet(set.object).spec
     let strategy = spec.updateStrategy
@@ -31,12 +31,12 @@ struct StatefulMembers {
   }
 
   /// The pods in the order in which they are updated and removed.
-  var descending: [(ordinal: Int64, pod: SetPod)] {
+  var descending: [(ordinal: Int64, pod: WorkloadSetPod)] {
     pods.map { ($0.key, $0.value) }.sorted { $0.0 > $1.0 }
   }
 
-  func identity(_ ordinal: Int64) -> StatefulIdentity {
-    StatefulIdentity(set: set.object, ordinal: ordinal)
+  func identity(_ ordinal: Int64) -> StatefulPodIdentity {
+    StatefulPodIdentity(set: set.object, ordinal: ordinal)
   }
 
   /// Returns the ordinals whose pod has never been ready and belongs to a broken, outdated
@@ -50,11 +50,11 @@ struct StatefulMembers {
       $0.key >= partitionOrdinal && !$0.value.isUpdated && $0.value.wasNeverReady
     }
     guard !candidates.isEmpty else { return [] }
-    let hasBeenReady = set.pods.contains { isCurrent($0) && !$0.wasNeverReady }
-    return Set(candidates.filter { !isCurrent($0.value) || !hasBeenReady }.keys)
+    let hasBeenReady = set.pods.contains { hasCurrentRevision($0) && !$0.wasNeverReady }
+    return Set(candidates.filter { !hasCurrentRevision($0.value) || !hasBeenReady }.keys)
   }
 
-  private func isCurrent(_ pod: SetPod) -> Bool { pod.object.revisionLabel == current.label }
+  private func hasCurrentRevision(_ pod: WorkloadSetPod) -> Bool { pod.object.revisionLabel == current.label }
 
   var status: JSONObject {
     let active = set.pods.filter { !$0.isTerminating }
@@ -65,7 +65,7 @@ struct StatefulMembers {
     status.replicas = Int64(set.pods.count)
     status.readyReplicas = Int64(ready)
     status.availableReplicas = Int64(set.pods.count(where: \.isAvailable))
-    status.currentReplicas = Int64(isRolledOut ? updated : active.count(where: isCurrent))
+    status.currentReplicas = Int64(isRolledOut ? updated : active.count(where: hasCurrentRevision))
     status.updatedReplicas = Int64(updated)
     status.currentRevision = isRolledOut ? set.updateRevision.label : current.label
     status.updateRevision = set.updateRevision.label
@@ -74,7 +74,7 @@ struct StatefulMembers {
   }
 }
 
-extension SetPod {
+extension WorkloadSetPod {
   /// Whether the Ready condition has been false since the pod started.
   fileprivate var wasNeverReady: Bool {
     guard let info = object.pod, !info.isReady else { return false }

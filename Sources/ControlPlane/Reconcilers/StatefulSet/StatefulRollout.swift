@@ -8,14 +8,14 @@ import ReconcilerKit
 ///
 /// With `OrderedReady`, the first unhealthy pod blocks all later work. With `Parallel`, only the
 /// update waits.
-struct StatefulRollout {
+struct StatefulSetRollout {
   var isOrdered: Bool
-  private let members: StatefulMembers
-  private let claims: StatefulClaims
+  private let members: StatefulSetPods
+  private let claims: StatefulSetClaims
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private let stuck: Set<Int64>
-  private var decision = SetDecision()
+  private var decision = WorkloadSetDecision()
   /// The ordinals whose pod this plan deletes.
   private var deleted: Set<Int64> = []
 
@@ -23,30 +23,30 @@ struct StatefulRollout {
   /// pod does not overload the store.
   private static let replacementAgeMin = Duration.seconds(1)
 
-  init(_ members: StatefulMembers, in view: ClusterView) {
+  init(_ members: StatefulSetPods, in view: ClusterView) {
     self.members = members
     isOrdered = members.spec.podManagementPolicy != "Parallel"
-    claims = StatefulClaims(members, in: view)
+    claims = StatefulSetClaims(members, in: view)
     control = PodControl(of: members.set.object)
     stuck = members.stuckOrdinals()
   }
 
-  mutating func decide() -> SetDecision {
+  mutating func planPodChanges() -> WorkloadSetDecision {
     decision.status = members.status
     let pods = members.descending
     // Claims must have the right owner before their pod is deleted.
     decision.steps =
-      claims.ownerChanges()
-      + pods.compactMap { members.identity($0.ordinal).relabel($0.pod.object) }
+      claims.ownerUpdateSteps()
+      + pods.compactMap { members.identity($0.ordinal).restoreLabelsStep($0.pod.object) }
     guard decision.steps.isEmpty else { return decision }
     let replicas = pods.filter { members.desiredOrdinals.contains($0.ordinal) }
     let surplus = pods.filter { !members.desiredOrdinals.contains($0.ordinal) }
     let unhealthy = members.desiredOrdinals.count - replicas.count(where: \.pod.isHealthy)
     createMissingPods()
     if isOrdered, unhealthy > 0 { return decision }
-    remove(surplus)
+    deleteExcessPods(surplus)
     if isOrdered, !surplus.isEmpty { return decision }
-    update(replicas, unhealthy: unhealthy)
+    updateOutdatedPods(replicas, unhealthy: unhealthy)
     return decision
   }
 
@@ -54,20 +54,20 @@ struct StatefulRollout {
     for ordinal in members.desiredOrdinals {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
-      if let pod { repair(pod, at: ordinal) } else { create(ordinal) }
+      if let pod { repairPod(pod, at: ordinal) } else { createPod(ordinal) }
       if isOrdered || decision.steps.count >= creationsMax { return }
     }
   }
 
-  private mutating func create(_ ordinal: Int64) {
+  private mutating func createPod(_ ordinal: Int64) {
     let identity = members.identity(ordinal)
-    guard let usable = claims.usable(by: identity) else {
+    guard let usable = claims.usableClaims(by: identity) else {
       decision.steps += claims.createSteps(for: identity)
       return
     }
     let revision = ordinal < members.partitionOrdinal ? members.current : members.set.updateRevision
-    var step = control.create(
-      identity.pod(of: revision), message: successMessage("create", ordinal))
+    var step = control.createStep(
+      identity.makePod(of: revision), message: successMessage("create", ordinal))
     step.guards += usable.map(Guard.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
       step.guards.append(.unchanged(predecessor.object))
@@ -75,7 +75,7 @@ struct StatefulRollout {
     decision.steps.append(step)
   }
 
-  private mutating func repair(_ pod: SetPod, at ordinal: Int64) {
+  private mutating func repairPod(_ pod: WorkloadSetPod, at ordinal: Int64) {
     if pod.isTerminal {
       let wait = Self.replacementAgeMin - pod.age(at: members.set.now)
       if wait > .zero { decision.requeueDelays.append(wait) } else { delete(pod, at: ordinal) }
@@ -89,7 +89,7 @@ struct StatefulRollout {
 
   /// Deletes excess pods. In ordered mode, an unhealthy pod is deleted only if all other excess
   /// pods are healthy.
-  private mutating func remove(_ surplus: [(ordinal: Int64, pod: SetPod)]) {
+  private mutating func deleteExcessPods(_ surplus: [(ordinal: Int64, pod: WorkloadSetPod)]) {
     for (ordinal, pod) in isOrdered ? surplus.prefix(1) : surplus[...] {
       let cannotRecover = pod.isTerminal || stuck.contains(ordinal)
       if !isOrdered || pod.isHealthy || cannotRecover
@@ -102,9 +102,9 @@ struct StatefulRollout {
 
   /// Updates a pod when fewer than `maxUnavailable` higher ordinals are unavailable. If that field
   /// is set, a healthy pod also waits while that many are unavailable in the whole set.
-  private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
+  private mutating func updateOutdatedPods(_ replicas: [(ordinal: Int64, pod: WorkloadSetPod)], unhealthy: Int) {
     guard let rolling = members.rollingUpdate else { return }
-    let given = rolling.maxUnavailable?.scaled(
+    let given = rolling.maxUnavailable?.resolvedValue(
       of: Int64(members.desiredOrdinals.count), rounding: .down)
     let maxUnavailable = max(1, given ?? 1)
     var unavailable = unhealthy
@@ -125,9 +125,9 @@ struct StatefulRollout {
     }
   }
 
-  private mutating func delete(_ pod: SetPod, at ordinal: Int64) {
+  private mutating func delete(_ pod: WorkloadSetPod, at ordinal: Int64) {
     guard !pod.isTerminating, deleted.insert(ordinal).inserted else { return }
-    decision.steps.append(control.delete(pod.object, message: successMessage("delete", ordinal)))
+    decision.steps.append(control.deleteStep(pod.object, message: successMessage("delete", ordinal)))
   }
 
   private func successMessage(_ verb: String, _ ordinal: Int64) -> String {

@@ -8,7 +8,7 @@ import ReconcilerKit
 /// An ordinal never runs twice, because its pod has one key in the store and is never force-deleted
 /// here. The key is released only after the node has reported the pod's termination, or an
 /// administrator has confirmed that the node is down.
-struct StatefulSetReconciler: SetController {
+struct StatefulSetReconciler: RevisionedSetController {
   let name = "statefulset"
   let kind = Kind.statefulSet
   let watches: [Kind] = [.event, .persistentVolumeClaim]
@@ -31,13 +31,13 @@ struct StatefulSetReconciler: SetController {
     OrdinalName(pod.meta.name)?.stem == set.meta.name
   }
 
-  func decide(
-    for set: SetSnapshot, in view: ClusterView, context: inout PlanContext
-  ) -> SetDecision {
-    let members = StatefulMembers(set)
-    var rollout = StatefulRollout(members, in: view)
+  func planPodChanges(
+    for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext
+  ) -> WorkloadSetDecision {
+    let members = StatefulSetPods(set)
+    var rollout = StatefulSetRollout(members, in: view)
     if context.plantedBug.is(.ordinalOutOfOrder) { rollout.isOrdered = false }
-    return rollout.decide()
+    return rollout.planPodChanges()
   }
 
   func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
@@ -52,8 +52,8 @@ struct StatefulSetReconciler: SetController {
     return status.json
   }
 
-  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
-    var event = PodControl(of: set).failure(rejection)
+  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
+    var event = PodControl(of: set).rejectionEvent(rejection)
     switch rejection {
     case .invalid(let kind, let name, _), .forbidden(let kind, let name, _),
       .alreadyExists(let kind, let name), .beingDeleted(let kind, let name):

@@ -5,7 +5,7 @@ public import ReconcilerKit
 public struct AttributesClassProtection: Reconciler {
   public let name = "volumeattributesclass-protection"
   public let electsLeader = true
-  public let collections: [Collection] = .of([
+  public let collections: [KeyCollection] = .collections([
     .persistentVolume, .persistentVolumeClaim, .volumeAttributesClass,
   ])
 
@@ -19,7 +19,7 @@ public struct AttributesClassProtection: Reconciler {
     view.objects(.volumeAttributesClass).filter(\.meta.isBeingDeleted).map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let key) = key, let object = view[key], object.meta.isBeingDeleted else {
       return .nothing
     }
@@ -34,6 +34,6 @@ public struct AttributesClassProtection: Reconciler {
       }
     }
     return isUsed
-      ? .nothing : StorageProtection.removeFinalizer(object, named: Self.finalizer, in: view)
+      ? .nothing : StorageProtection.planFinalizerRemoval(object, named: Self.finalizer, in: view)
   }
 }

@@ -5,11 +5,11 @@ public import ReconcilerKit
 
 /// Creates a claim for each `ephemeral` volume of a pod. The pod owns the claim, so it is deleted
 /// with the pod.
-public struct EphemeralClaims: Reconciler {
+public struct EphemeralClaimReconciler: Reconciler {
   public let name = "ephemeral-volume"
   public let eventSource = "ephemeral_volume"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.event), .objects(.persistentVolumeClaim), .objects(.pod),
   ]
 
@@ -25,30 +25,30 @@ public struct EphemeralClaims: Reconciler {
     return new?.pod?.claims.isEmpty == false ? [.object(key)] : []
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let key) = key, let pod = view[key] else { return .nothing }
-    return Plan(
-      Self.missing(of: pod, in: view).map {
-        Step([.create(.persistentVolumeClaim, $0.claim(for: pod))], guards: [.exists(pod)])
+    return ReconcilePlan(
+      Self.volumesWithoutClaims(of: pod, in: view).map {
+        Step([.create(.persistentVolumeClaim, $0.makeClaim(for: pod))], guards: [.exists(pod)])
       })
   }
 
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(let key) = key, let pod = view[key],
-      let volume = Self.missing(of: pod, in: view).first
+      let volume = Self.volumesWithoutClaims(of: pod, in: view).first
     else { return .nothing }
     let text = "ephemeral volume \(volume.name): create PVC \(volume.claim.name): "
     return .recording([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
   }
 
-  private static func missing(of pod: StoredObject, in view: ClusterView) -> [EphemeralVolume] {
+  private static func volumesWithoutClaims(of pod: StoredObject, in view: ClusterView) -> [EphemeralVolume] {
     let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
     guard pod.pod?.isTerminal == false, !pod.meta.isBeingDeleted,
       namespace?.meta.isBeingDeleted != true
     else { return [] }
-    return EphemeralVolume.all(of: pod).filter { view[$0.claim] == nil }
+    return EphemeralVolume.ephemeralVolumes(of: pod).filter { view[$0.claim] == nil }
   }
 }
 
@@ -58,10 +58,10 @@ struct EphemeralVolume {
   let claim: ObjectKey
   private let template: CoreV1.PersistentVolumeClaimTemplate
 
-  static func all(of pod: StoredObject) -> [EphemeralVolume] {
+  static func ephemeralVolumes(of pod: StoredObject) -> [EphemeralVolume] {
     CoreV1.Pod(pod).spec.volumes.compactMap { volume in
       guard let source = volume.ephemeral,
-        let claim = PodSources.key(
+        let claim = PodConfigSources.key(
           .persistentVolumeClaim, "\(pod.meta.name)-\(volume.name)", in: pod.meta.namespace)
       else { return nil }
       return EphemeralVolume(
@@ -70,12 +70,12 @@ struct EphemeralVolume {
   }
 
   /// Whether a claim has the name of one of the pod's ephemeral volumes.
-  static func isClaim(_ key: ObjectKey, of pod: StoredObject) -> Bool {
+  static func isEphemeralClaim(_ key: ObjectKey, of pod: StoredObject) -> Bool {
     guard let name = key.name.removingPrefix("\(pod.meta.name)-") else { return false }
     return CoreV1.Pod(pod).spec.volumes.contains { $0.name == name && $0.ephemeral != nil }
   }
 
-  fileprivate func claim(for pod: StoredObject) -> JSONObject {
+  fileprivate func makeClaim(for pod: StoredObject) -> JSONObject {
     var created = CoreV1.PersistentVolumeClaim.empty
     created.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (claim.name, claim.namespace)

@@ -10,7 +10,7 @@ struct PersistentVolume {
   let spec: CoreV1.PersistentVolumeSpec
   let capacity: Quantity
   /// Nil if every node can reach the volume.
-  private let nodes: [NodeTerm]?
+  private let nodes: [ParsedNodeSelectorTerm]?
 
   /// Marks a claim or volume whose binding was chosen by the controller, not by a user.
   static let boundByControllerAnnotation = "pv.kubernetes.io/bound-by-controller"
@@ -22,11 +22,11 @@ struct PersistentVolume {
     name = key.name
     spec = CoreV1.PersistentVolume(object).spec
     capacity = spec.capacity["storage"] ?? .zero
-    nodes = spec.nodeAffinity?.required?.nodeSelectorTerms.map(NodeTerm.init)
+    nodes = spec.nodeAffinity?.required?.nodeSelectorTerms.map(ParsedNodeSelectorTerm.init)
   }
 
   /// Returns the volumes that are not reserved for any claim.
-  static func free(in view: ClusterView) -> [PersistentVolume] {
+  static func unreservedVolumes(in view: ClusterView) -> [PersistentVolume] {
     view.members(of: .freeVolumes).compactMap(PersistentVolume.init)
   }
 
@@ -53,7 +53,7 @@ struct PersistentVolume {
   }
 
   /// Returns the claim that the volume is reserved for, if that still exists.
-  func claim(in view: ClusterView) -> VolumeClaim? {
+  func reservingClaim(in view: ClusterView) -> VolumeClaim? {
     claimKey.flatMap { VolumeClaim(view[$0]) }.flatMap { isReserved(for: $0) ? $0 : nil }
   }
 
@@ -63,7 +63,7 @@ struct PersistentVolume {
   }
 
   /// Returns Kubernetes' message for why the volume does not satisfy the claim, or nil if it does.
-  func mismatch(with claim: VolumeClaim, ignoringClass: Bool = false) -> String? {
+  func mismatchMessage(with claim: VolumeClaim, ignoringClass: Bool = false) -> String? {
     if meta.isBeingDeleted { return "the volume is marked for deletion \"\(name)\"" }
     if capacity < claim.request { return "requested PV is too small" }
     if !ignoringClass, className != claim.className ?? "" {
@@ -79,7 +79,7 @@ struct PersistentVolume {
   // MARK: - Writes
 
   /// Returns the write that reserves the volume for the claim, or nil if it is already reserved.
-  func reservation(for claim: VolumeClaim) -> Intent? {
+  func reserveIntent(for claim: VolumeClaim) -> WriteIntent? {
     guard isFree || claimUID != claim.meta.uid else { return nil }
     var updated = CoreV1.PersistentVolume(object)
     updated.spec.claimRef = claim.reference
@@ -88,7 +88,7 @@ struct PersistentVolume {
   }
 
   /// Returns the write that sets the volume's phase, or nil if it is unchanged.
-  func transition(to phase: String, message: String? = nil, at now: WallTime) -> Intent? {
+  func phaseUpdateIntent(to phase: String, message: String? = nil, at now: WallTime) -> WriteIntent? {
     guard phase != self.phase else { return nil }
     var updated = CoreV1.PersistentVolume(object)
     updated.status.phase = phase

@@ -16,7 +16,7 @@ struct StorageClass {
   var waitsForConsumer: Bool { fields.volumeBindingMode == "WaitForFirstConsumer" }
 
   /// Returns whether a new volume may be created for a pod on this node.
-  func provisions(on node: ObjectMeta) -> Bool {
+  func canProvision(on node: ObjectMeta) -> Bool {
     let topologies = fields.allowedTopologies
     let isAllowed = topologies.map(\.matchLabelExpressions).contains { requirements in
       !requirements.isEmpty

@@ -11,7 +11,7 @@ public import ReconcilerKit
 public struct StorageProtection: Reconciler {
   public let name = "storage-protection"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.persistentVolume), .objects(.persistentVolumeClaim), .objects(.pod),
   ]
 
@@ -37,7 +37,7 @@ public struct StorageProtection: Reconciler {
 
   /// Whether a pod uses a claim. A stopped pod that only waits for the deletion of its own claim
   /// does not.
-  private static func uses(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
+  private static func podUsesClaim(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
     let awaitsClaim =
       pod.meta.deletionGraceSeconds == 0 && claim.meta.controller?.uid == pod.meta.uid
     return pod.pod?.node.isEmpty == false && pod.pod?.isTerminal == false && !awaitsClaim
@@ -45,36 +45,36 @@ public struct StorageProtection: Reconciler {
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let object = view[key], object.meta.isBeingDeleted
     else { return .nothing }
     switch key.kind {
     case .persistentVolumeClaim:
       let isUsed =
-        view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
+        view.members(of: .users(ofClaim: key)).contains { Self.podUsesClaim($0, object) }
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
-      return isUsed ? .nothing : Self.removeFinalizer(object, named: Self.claimFinalizer, in: view)
+      return isUsed ? .nothing : Self.planFinalizerRemoval(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
       // The phase is updated one write after the binding.
       let volume = PersistentVolume(object)
       let isBound =
-        volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
+        volume?.phase == "Bound" || volume?.reservingClaim(in: view)?.volumeName == key.name
         || volume?.claimKey.map { view.isUnreadable(.object($0)) } == true
       return isBound
-        ? .nothing : Self.removeFinalizer(object, named: Self.volumeFinalizer, in: view)
+        ? .nothing : Self.planFinalizerRemoval(object, named: Self.volumeFinalizer, in: view)
     default: return .nothing
     }
   }
 
   /// Removes a finalizer once the view has reached the object's deletion. Before that, a user of
   /// the object may be missing from the view.
-  static func removeFinalizer(
+  static func planFinalizerRemoval(
     _ object: StoredObject, named finalizer: String, in view: ClusterView
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
-    return Plan([Step([.removingFinalizer(object, named: finalizer)])])
+    return ReconcilePlan([Step([.removingFinalizer(object, named: finalizer)])])
   }
 }

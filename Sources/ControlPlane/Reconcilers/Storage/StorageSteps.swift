@@ -3,10 +3,10 @@ import Objects
 import ReconcilerKit
 import Registry
 
-extension Plan {
+extension ReconcilePlan {
   /// Returns a plan that only records those of the Events that do not exist yet.
-  static func recording(_ events: [PlannedEvent], in view: ClusterView) -> Plan {
-    Plan(
+  static func recording(_ events: [PlannedEvent], in view: ClusterView) -> ReconcilePlan {
+    ReconcilePlan(
       events.filter { $0.isUnrecorded(in: view) }.map {
         Step([], guards: [.unchanged($0.regarding)], event: $0)
       })
@@ -25,9 +25,9 @@ extension Guard {
   }
 }
 
-extension Intent {
+extension WriteIntent {
   /// Removes a finalizer. A terminating object is deleted with its last finalizer.
-  static func removingFinalizer(_ object: StoredObject, named finalizer: String) -> Intent {
+  static func removingFinalizer(_ object: StoredObject, named finalizer: String) -> WriteIntent {
     var updated = AnyKind.Object(object)
     updated.metadata.finalizers.removeAll { $0 == finalizer }
     return .update(from: object, to: updated.json)

@@ -31,8 +31,8 @@ struct VolumeClaim {
   var namespaceKey: ObjectKey { ObjectKey(.namespace, name: key.namespace) }
 
   /// Returns the UID under which nodes retain the claim's data after its deletion.
-  func volumeOwner(in view: ClusterView) -> String? {
-    view[namespaceKey].map { VolumeRecovery.owner(ofNamespace: $0.meta) }
+  func volumeOwnerUID(in view: ClusterView) -> String? {
+    view[namespaceKey].map { VolumeRecovery.ownerUID(ofNamespace: $0.meta) }
   }
 
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
@@ -65,9 +65,9 @@ struct VolumeClaim {
 
   /// Returns the status update for a step of a resize. It replaces the conditions of earlier steps.
   /// A `capacity` completes the resize.
-  func resizeStatus(
+  func resizeStatusIntent(
     condition type: String? = nil, message: String = "", capacity: Quantity? = nil, at now: WallTime
-  ) -> Intent {
+  ) -> WriteIntent {
     var updated = CoreV1.PersistentVolumeClaim(object)
     updated.status.conditions.removeAll {
       ["Resizing", "FileSystemResizePending"].contains($0.type)
@@ -85,14 +85,14 @@ struct VolumeClaim {
   /// Returns a volume that a user, the scheduler or a provisioner has reserved for the claim.
   func reservedVolume(in view: ClusterView) -> PersistentVolume? {
     view.members(of: .volumes(referencing: key)).lazy.compactMap(PersistentVolume.init).first {
-      $0.isReserved(for: self) && $0.mismatch(with: self, ignoringClass: true) == nil
+      $0.isReserved(for: self) && $0.mismatchMessage(with: self, ignoringClass: true) == nil
     }
   }
 
   /// Returns the free volumes that satisfy the claim, best fit first.
-  func matches(among free: [PersistentVolume]) -> [PersistentVolume] {
+  func matchingVolumes(among free: [PersistentVolume]) -> [PersistentVolume] {
     let selector = selector
-    return free.filter { $0.mismatch(with: self) == nil && selector.matches($0.meta.labels) }
+    return free.filter { $0.mismatchMessage(with: self) == nil && selector.matches($0.meta.labels) }
       .sorted { $0.fitRank < $1.fitRank }
   }
 
@@ -104,7 +104,7 @@ struct VolumeClaim {
   /// owned by the pod.
   func ownershipError(forPod pod: StoredObject) -> String? {
     guard meta.controller?.uid != pod.meta.uid,
-      EphemeralVolume.isClaim(key, of: pod)
+      EphemeralVolume.isEphemeralClaim(key, of: pod)
     else { return nil }
     return "PVC \(key.namespace)/\(key.name) was not created for pod "
       + "\(key.namespace)/\(pod.meta.name) (pod is not owner)"

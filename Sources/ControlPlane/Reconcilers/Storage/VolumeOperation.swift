@@ -20,11 +20,11 @@ struct VolumeOperation {
     }
   }
 
-  func setDesired(_ desired: DesiredVolumeState) -> Intent {
+  func desiredStateIntent(_ desired: DesiredVolumeState) -> WriteIntent {
     .put(desiredKey, desired.json, from: entry)
   }
 
   /// The writes that remove the entry and the report. The node may never return to remove its
   /// report.
-  var removalIntents: [Intent] { [entry, report].compactMap { $0.map(Intent.remove) } }
+  var removalIntents: [WriteIntent] { [entry, report].compactMap { $0.map(WriteIntent.remove) } }
 }

@@ -3,25 +3,25 @@ import JSON
 import Objects
 
 /// Describes the status that a node has reported for one container.
-struct ContainerReport {
+struct ContainerStatusReport {
   private let pod: StoredObject
   private let status: CoreV1.ContainerStatus
   private let spec: CoreV1.Container?
   let isInit: Bool
 
   /// Returns the reports of a pod's containers, init containers first.
-  static func all(of pod: StoredObject) -> [ContainerReport] {
-    func reports(_ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool)
-      -> [ContainerReport]
+  static func containerReports(of pod: StoredObject) -> [ContainerStatusReport] {
+    func makeReports(_ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool)
+      -> [ContainerStatusReport]
     {
       statuses.map { status in
-        ContainerReport(
+        ContainerStatusReport(
           pod: pod, status: status, spec: specs.first { $0.name == status.name }, isInit: isInit)
       }
     }
     let (spec, status) = (CoreV1.Pod(pod).spec, CoreV1.Pod(pod).status)
-    return reports(status.initContainerStatuses, spec.initContainers, isInit: true)
-      + reports(status.containerStatuses, spec.containers, isInit: false)
+    return makeReports(status.initContainerStatuses, spec.initContainers, isInit: true)
+      + makeReports(status.containerStatuses, spec.containers, isInit: false)
   }
 
   var title: String { "\(isInit ? "init " : "")container \(status.name)" }
@@ -30,7 +30,7 @@ struct ContainerReport {
   var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isCrashLooping }
 
   var waitingMessage: String? {
-    status.state.waiting.flatMap { $0.message.isEmpty ? nil : clause(of: $0.message) }
+    status.state.waiting.flatMap { $0.message.isEmpty ? nil : formatAsClause(of: $0.message) }
   }
 
   /// The probe that must succeed next, if it has an initial delay.
@@ -60,7 +60,7 @@ struct ContainerReport {
     case "OOMKilled":
       let limit = spec?.resources.limits["memory"]
       return "was OOMKilled " + (limit.map { "at its memory limit of \($0)" } ?? "(out of memory)")
-    case "StartError": return "could not be started (\(clause(of: exit.message)))"
+    case "StartError": return "could not be started (\(formatAsClause(of: exit.message)))"
     default: return "exited with code \(exit.exitCode)"
     }
   }

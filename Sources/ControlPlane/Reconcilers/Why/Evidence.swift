@@ -7,7 +7,7 @@ import Schemas
 ///
 /// The explanation is built only from these, so it cannot reveal objects that the user may not
 /// read.
-public struct Evidence: Sendable {
+public struct ExplanationInputs: Sendable {
   public let subject: StoredObject
   public private(set) var view = ClusterView()
   /// Whether the user may not list all relevant objects, so that a missing object proves nothing.
@@ -27,29 +27,29 @@ public struct Evidence: Sendable {
     self.subject = subject
     let own = subject.meta.namespace
     // CRDs only reveal which kinds exist, which discovery shows to every user.
-    if subject.meta.isBeingDeleted { add(.customResourceDefinition, in: nil, from: cluster) }
-    for (kind, namespace) in Explainer.requiredObjects(for: subject, types: cluster.types) {
+    if subject.meta.isBeingDeleted { addObjects(.customResourceDefinition, in: nil, from: cluster) }
+    for (kind, namespace) in Explainer.requiredCollections(for: subject, types: cluster.types) {
       if mayList(kind, namespace) {
-        add(kind, in: namespace, from: cluster)
+        addObjects(kind, in: namespace, from: cluster)
         continue
       }
       isPartial = true
       let isInOwnNamespace = kind.isNamespaced && !own.isEmpty
       if isInOwnNamespace, mayList(kind, own) {
-        add(kind, in: own, from: cluster)
-      } else if isEssential(kind) {
+        addObjects(kind, in: own, from: cluster)
+      } else if isEssentialKind(kind) {
         throw MissingPermission(kind: kind, namespace: isInOwnNamespace ? own : namespace)
       }
     }
     _ = view.put(subject)
   }
 
-  private mutating func add(_ kind: Kind, in namespace: String?, from cluster: ClusterView) {
-    for object in cluster.objects(kind, in: namespace) { _ = view.put(object.named(as: kind)) }
+  private mutating func addObjects(_ kind: Kind, in namespace: String?, from cluster: ClusterView) {
+    for object in cluster.objects(kind, in: namespace) { _ = view.put(object.withKindName(as: kind)) }
   }
 
   /// Returns whether the explanation would be wrong without the objects of a kind.
-  private func isEssential(_ kind: Kind) -> Bool {
+  private func isEssentialKind(_ kind: Kind) -> Bool {
     switch subject.objectKey?.kind {
     case .pod?, .node?, .persistentVolumeClaim?: false
     case .deployment?: kind == .pod || kind == .replicaSet
@@ -62,7 +62,7 @@ public struct Evidence: Sendable {
 
 extension StoredObject {
   /// Adds the kind's name, which explanations show but a custom object's key does not contain.
-  public func named(as kind: Kind) -> StoredObject {
+  public func withKindName(as kind: Kind) -> StoredObject {
     kind.isCustom ? retyped(as: kind, json) : self
   }
 }

@@ -16,18 +16,18 @@ extension Explainer {
     "SyncLoadBalancerFailed": "fix that error; the provider is called again within five minutes",
   ]
 
-  func reportedProblem(of service: LoadBalancerService) -> Explanation? {
+  func explainReportedProblem(of service: LoadBalancerService) -> Explanation? {
     guard let state = service.conditions[LoadBalancerService.conditionType], state.status != "True"
     else { return nil }
-    return missingReconciler(of: "load-balancer")
+    return explainMissingLeader(of: "load-balancer")
       ?? Explanation(
         state.message.isEmpty ? "its load balancer is not ready" : state.message,
         suggestion: Self.balancerSuggestions[state.reason])
   }
 
   /// Returns nil for a Service whose load balancer is working.
-  func problem(ofBalancer service: LoadBalancerService) -> Explanation? {
-    if let reported = reportedProblem(of: service) { return reported }
+  func explainProblem(ofBalancer service: LoadBalancerService) -> Explanation? {
+    if let reported = explainReportedProblem(of: service) { return reported }
     guard service.ingress.isEmpty else { return nil }
     if let name = service.spec.loadBalancerClass, BalancerClass(rawValue: name) == nil {
       return Explanation(
@@ -35,8 +35,8 @@ extension Explainer {
         suggestion: "start that controller, or recreate the Service with the class "
           + BalancerClass.local.rawValue)
     }
-    if let notRunning = missingReconciler(of: "load-balancer") { return notRunning }
-    if service.object.meta.finalizers.contains(CloudBalancer.finalizer) {
+    if let notRunning = explainMissingLeader(of: "load-balancer") { return notRunning }
+    if service.object.meta.finalizers.contains(CloudBalancerPlanner.finalizer) {
       return Explanation("the cloud provider is still creating its load balancer")
     }
     return Explanation(

@@ -9,26 +9,26 @@ extension Explainer {
     let (title, volume) = (claim.object.title, "persistentvolume/\(claim.volumeName)")
     switch claim.phase {
     case "Bound":
-      if let cause = nodeFailure(of: claim) {
-        return cause.causing("\(title) is bound to \(volume), but is unavailable")
+      if let cause = explainNodeFailure(of: claim) {
+        return cause.prependingEffect("\(title) is bound to \(volume), but is unavailable")
       }
-      let report = volumeProblem(of: claim.object).map { ", but its node has reported: \($0)" }
+      let report = latestVolumeProblem(of: claim.object).map { ", but its node has reported: \($0)" }
       return Explanation("\(title) is bound to \(volume)" + (report ?? ""))
     case "Lost":
       return Explanation("\(title) is lost", "\(volume) was deleted or is bound to another PVC")
-    default: return blocker(to: claim, followsPods: followsPods).causing("\(title) is Pending")
+    default: return explainBindingBlocker(to: claim, followsPods: followsPods).prependingEffect("\(title) is Pending")
     }
   }
 
   /// Explains why the node that has a claim's local volume does not work.
-  private func nodeFailure(of claim: VolumeClaim) -> Explanation? {
+  private func explainNodeFailure(of claim: VolumeClaim) -> Explanation? {
     let terms = view[claim.volumeKey]?.json["spec"]?["nodeAffinity"]?["required"]?[
       "nodeSelectorTerms"]
     let term = terms?.array?.count == 1 ? terms?[0] : nil
     let requirement = term?["matchFields"]?[0] ?? term?["matchExpressions"]?[0]
     guard let names = requirement?["values"]?.array, names.count == 1, let node = names[0].string,
       ["metadata.name", "kubernetes.io/hostname"].contains(requirement?["key"]?.string),
-      var cause = problem(ofNode: node)
+      var cause = explainProblem(ofNode: node)
     else { return nil }
     cause.suggestion =
       "the data is only on that node, so start it again; if it is lost, restore the claim with "
@@ -37,15 +37,15 @@ extension Explainer {
   }
 
   /// Returns the latest problem that a node has reported for a claim's volume.
-  func volumeProblem(of claim: StoredObject) -> String? {
-    warning(about: claim, reasons: ["VolumeConditionAbnormal"])
+  func latestVolumeProblem(of claim: StoredObject) -> String? {
+    newestWarningMessage(about: claim, reasons: ["VolumeConditionAbnormal"])
   }
 
-  private func blocker(to claim: VolumeClaim, followsPods: Bool) -> Explanation {
-    let notRunning = missingReconciler(
+  private func explainBindingBlocker(to claim: VolumeClaim, followsPods: Bool) -> Explanation {
+    let notRunning = explainMissingLeader(
       of: "persistentvolume-binder", waitingSince: claim.meta.creationTime)
     if isPartial {
-      return notRunning ?? Explanation(warning(about: claim.object) ?? "it has no volume yet")
+      return notRunning ?? Explanation(newestWarningMessage(about: claim.object) ?? "it has no volume yet")
     }
     let unbound = notRunning ?? Explanation("it is about to be bound")
     guard claim.volumeName.isEmpty else {
@@ -59,13 +59,13 @@ extension Explainer {
           "its StorageClass is \"\(classes[0])\", but \(title) has \"\(classes[1])\"",
           suggestion: "recreate the PVC with storageClassName: \"\(classes[1])\"")
       }
-      return warning(about: claim.object).map { Explanation($0) } ?? unbound
+      return newestWarningMessage(about: claim.object).map { Explanation($0) } ?? unbound
     }
     let storage = claim.storageClass(in: view)
     let hasMatch =
       claim.reservedVolume(in: view) != nil
-      || !claim.matches(among: PersistentVolume.free(in: view)).isEmpty
-        && (storage?.provisions != true || !VolumeRequest.isInProgress(for: claim, in: view))
+      || !claim.matchingVolumes(among: PersistentVolume.unreservedVolumes(in: view)).isEmpty
+        && (storage?.provisions != true || !LocalVolumeRequest.isInProgress(for: claim, in: view))
     guard hasMatch || storage?.provisions == true else {
       return explainMissingVolume(for: claim, storage)
     }
@@ -87,18 +87,18 @@ extension Explainer {
     guard storage.provisioner == LocalProvisioner.identity else {
       return Explanation(
         "the provisioner \(storage.provisioner) has not created a volume for it"
-          + (warning(about: claim.object, reasons: ["ProvisioningFailed"]).map { ": \($0)" } ?? ""),
+          + (newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"]).map { ": \($0)" } ?? ""),
         suggestion: "start that provisioner, or use a StorageClass with the provisioner "
           + LocalProvisioner.identity)
     }
-    return claim.selectedNode.flatMap(problem(ofNode:)) ?? notRunning
-      ?? Explanation(warning(about: claim.object) ?? "its volume is being provisioned")
+    return claim.selectedNode.flatMap(explainProblem(ofNode:)) ?? notRunning
+      ?? Explanation(newestWarningMessage(about: claim.object) ?? "its volume is being provisioned")
   }
 
   private func explainMissingVolume(for claim: VolumeClaim, _ storage: StorageClass?) -> Explanation
   {
     if let name = claim.className, !name.isEmpty, storage == nil,
-      !PersistentVolume.free(in: view).contains(where: { $0.className == name })
+      !PersistentVolume.unreservedVolumes(in: view).contains(where: { $0.className == name })
     {
       let names = view.objects(.storageClass).map(\.meta.name).sorted()
       return Explanation(
@@ -110,8 +110,8 @@ extension Explainer {
       "no available PersistentVolume matches it, and no StorageClass provisions one",
       suggestion:
         "create a PersistentVolume of \(claim.request) with the same class and access modes")
-    let rows = PersistentVolume.free(in: view).map {
-      [$0.name, $0.mismatch(with: claim) ?? "the PVC's selector does not match"]
+    let rows = PersistentVolume.unreservedVolumes(in: view).map {
+      [$0.name, $0.mismatchMessage(with: claim) ?? "the PVC's selector does not match"]
     }
     if !rows.isEmpty { explanation.table = [["FREE VOLUME", "VERDICT"]] + rows }
     return explanation

@@ -14,7 +14,7 @@ extension Explainer {
     StorageProtection.claimFinalizer: "storage-protection",
     StorageProtection.volumeFinalizer: "storage-protection",
     LocalProvisioner.finalizer: "local-provisioner", ObjectIndexFields.jobFinalizer: "job",
-    CRDLifecycle.finalizer: "customresourcedefinition", CloudBalancer.finalizer: "load-balancer",
+    CRDLifecycle.finalizer: "customresourcedefinition", CloudBalancerPlanner.finalizer: "load-balancer",
     ServiceCIDRReconciler.finalizer: "service-cidr", ResourceClaim.finalizer: "resource-claim",
     AttributesClassProtection.finalizer: "volumeattributesclass-protection",
   ]
@@ -24,31 +24,31 @@ extension Explainer {
     // The deletion timestamp is the end of the grace period.
     let start = object.meta.deletionTime?.adding(
       seconds: -max(0, object.meta.deletionGraceSeconds ?? 0))
-    let state = age(since: start).map { "has been terminating for \($0)" } ?? "is terminating"
-    return deletionBlocker(on: object, visited: visited.union([object.key])).causing(
+    let state = formattedAge(since: start).map { "has been terminating for \($0)" } ?? "is terminating"
+    return explainDeletionBlocker(on: object, visited: visited.union([object.key])).prependingEffect(
       "\(object.title) \(state)")
   }
 
-  private func deletionBlocker(on object: StoredObject, visited: Set<StoreKey>) -> Explanation {
+  private func explainDeletionBlocker(on object: StoredObject, visited: Set<StoreKey>) -> Explanation {
     let kind = object.objectKey?.kind
-    if kind == .namespace, let content = remainingContent(in: object, visited: visited) {
+    if kind == .namespace, let content = explainRemainingContent(in: object, visited: visited) {
       return content
     }
     let finalizers = object.meta.finalizers
     if let foreign = finalizers.first(where: { Self.finalizerOwners[$0] == nil }) {
-      return missingOwner(of: foreign, on: object)
+      return explainThirdPartyFinalizer(of: foreign, on: object)
     }
     if let node = object.pod?.node, !node.isEmpty, object.meta.deletionGraceSeconds != 0 {
       let grace = object.meta.deletionGraceSeconds ?? 0
       let suggestion =
         object.pod?.resourceClaims.isEmpty == false
         ? "check that the DRA drivers of its claims are running on that node" : nil
-      return problem(ofNode: node) ?? missingReconciler(of: "node-lifecycle")
+      return explainProblem(ofNode: node) ?? explainMissingLeader(of: "node-lifecycle")
         ?? Explanation(
           "node/\(node) is stopping it, with a grace period of \(grace)s", suggestion: suggestion)
     }
     if let use = finalizers.lazy.compactMap({
-      finalizerBlocker(of: object, by: $0, visited: visited)
+      explainFinalizerWait(of: object, by: $0, visited: visited)
     }).first {
       return use
     }
@@ -61,13 +61,13 @@ extension Explainer {
     let owner = finalizers.first.flatMap { Self.finalizerOwners[$0] } ?? "namespace"
     // The CRD reconciler has no leader election, and runs in the same process as the namespace
     // reconciler.
-    return missingReconciler(of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
-      ?? Explanation(warning(about: object) ?? "the \(owner) reconciler has not finished yet")
+    return explainMissingLeader(of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
+      ?? Explanation(newestWarningMessage(about: object) ?? "the \(owner) reconciler has not finished yet")
   }
 
   /// Explains the object that is least likely to be deleted without intervention. Nil for an empty
   /// namespace.
-  private func remainingContent(in namespace: StoredObject, visited: Set<StoreKey>) -> Explanation?
+  private func explainRemainingContent(in namespace: StoredObject, visited: Set<StoreKey>) -> Explanation?
   {
     let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)
     let all = kinds.flatMap { view.objects($0, in: namespace.meta.name) }
@@ -79,7 +79,7 @@ extension Explainer {
     var explanation =
       (blocked ?? terminating.first { $0.pod != nil } ?? terminating.first).map {
         explainDeletion(of: $0, visited: visited)
-      } ?? missingReconciler(of: "namespace")
+      } ?? explainMissingLeader(of: "namespace")
       ?? Explanation("it still contains \(pluralize(all.count, "object"))")
     explanation.table =
       [["REMAINS", "FINALIZERS"]]
@@ -89,7 +89,7 @@ extension Explainer {
 
   /// Explains what one of Keelson's own finalizers is waiting for, or returns nil if it is not
   /// waiting.
-  private func finalizerBlocker(
+  private func explainFinalizerWait(
     of object: StoredObject, by finalizer: String, visited: Set<StoreKey>
   )
     -> Explanation?
@@ -109,7 +109,7 @@ extension Explainer {
       others = object.definedKind(in: view.types).map { Array(view.objects($0)) } ?? []
     case ResourceClaim.finalizer:
       others = ResourceClaim(object).consumers.compactMap {
-        PodSources.key(.pod, $0.name, in: object.meta.namespace).flatMap { view[$0] }
+        PodConfigSources.key(.pod, $0.name, in: object.meta.namespace).flatMap { view[$0] }
       }
     case ServiceCIDRReconciler.finalizer:
       return NetworkingV1.ServiceCIDR(object).status.conditions.first { $0.reason == "Terminating" }
@@ -118,7 +118,7 @@ extension Explainer {
       others = [Kind.persistentVolumeClaim, .persistentVolume].flatMap { view.objects($0) }.filter {
         $0.json["spec"]?["volumeAttributesClassName"]?.string == object.meta.name
       }
-    case CloudBalancer.finalizer: return LoadBalancerService(object).flatMap(reportedProblem)
+    case CloudBalancerPlanner.finalizer: return LoadBalancerService(object).flatMap(explainReportedProblem)
     default: return nil
     }
     guard let other = others.first(where: { !visited.contains($0.key) }) else { return nil }
@@ -131,7 +131,7 @@ extension Explainer {
 
   /// Explains a third-party finalizer. Kubernetes does not record its owner, but the field manager
   /// that wrote it is usually its controller, whose pods usually have the same name.
-  private func missingOwner(of finalizer: String, on object: StoredObject) -> Explanation {
+  private func explainThirdPartyFinalizer(of finalizer: String, on object: StoredObject) -> Explanation {
     let index = object.meta.finalizers.firstIndex(of: finalizer) ?? 0
     let patch = #"[{"op":"remove","path":"/metadata/finalizers/\#(index)"}]"#
     let command = "kubectl patch\(object.namespaceFlag) \(object.title) --type=json -p '\(patch)'"

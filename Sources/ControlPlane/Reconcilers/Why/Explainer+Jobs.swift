@@ -10,7 +10,7 @@ extension Explainer {
     if conditions.isTrue("Complete") { return Explanation("\(job.title) is complete") }
     let pods = view.pods(of: job).sorted { $0.createRevision > $1.createRevision }
     if let verdict = ["Failed", "FailureTarget"].first(where: conditions.isTrue) {
-      return failure(of: job, conditions[verdict], pods).causing("\(job.title) has failed")
+      return explainFailure(of: job, conditions[verdict], pods).prependingEffect("\(job.title) has failed")
     }
     let state =
       "\(job.title) has \(status.succeeded) of \(pluralize(spec.completions ?? 1, "completion"))"
@@ -24,17 +24,17 @@ extension Explainer {
     }
     let active = pods.filter(\.isActivePod)
     if let stuck = active.first(where: { !isServing($0) }) {
-      return explain(pod: stuck).causing(state)
+      return explain(pod: stuck).prependingEffect(state)
     }
     guard active.isEmpty else {
       return Explanation(
         state,
         "\(pluralize(active.count, "pod")) \(active.count == 1 ? "is" : "are") still running")
     }
-    return explainStall(of: job, pods: pods, missing: 1).causing(state)
+    return explainStall(of: job, pods: pods, missing: 1).prependingEffect(state)
   }
 
-  private func failure(of job: StoredObject, _ verdict: Condition?, _ pods: [StoredObject])
+  private func explainFailure(of job: StoredObject, _ verdict: Condition?, _ pods: [StoredObject])
     -> Explanation
   {
     let spec = BatchV1.Job(job).spec
@@ -45,10 +45,10 @@ extension Explainer {
     let reason =
       verdict?.reason == "BackoffLimitExceeded"
       ? "it reached its backoffLimit (\(spec.backoffLimit ?? 0))"
-      : clause(of: verdict?.message ?? "")
+      : formatAsClause(of: verdict?.message ?? "")
     guard let pod = pods.first(where: { $0.pod?.phase == .failed }) else {
       return Explanation(reason)
     }
-    return explain(pod: pod).causing(reason)
+    return explain(pod: pod).prependingEffect(reason)
   }
 }

@@ -5,17 +5,17 @@ import ReconcilerKit
 import Registry
 
 extension Explainer {
-  func placement(of pod: StoredObject) -> SchedulingDryRun {
+  func schedulingDryRun(of pod: StoredObject) -> SchedulingDryRun {
     SchedulingDryRun(
       pod, in: view, by: scheduling.profiles[pod.schedulerName] ?? SchedulerProfile())
   }
 
   func explainPending(of pod: StoredObject) -> Explanation {
-    if isPartial { return reportedPendingReason(of: pod) }
-    if let blocker = clusterWideBlocker(to: pod) { return blocker }
-    let trial = placement(of: pod)
+    if isPartial { return explainReportedPendingReason(of: pod) }
+    if let blocker = explainClusterWideBlocker(to: pod) { return blocker }
+    let trial = schedulingDryRun(of: pod)
     guard !trial.snapshot.nodes.isEmpty else {
-      return missingReconciler(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
+      return explainMissingLeader(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
         ?? Explanation("the cluster has no nodes", suggestion: "start one with 'keelson agent'")
     }
     if trial.fits, let group = trial.group, group.needed - group.held > 1 {
@@ -23,24 +23,24 @@ extension Explainer {
         "other pods in its pod group \(group.name) do not fit on any node",
         suggestion: "run 'keelson why' on those pods")
     }
-    var explanation = trial.fits ? explainDelay(of: pod) : explainUnschedulable(of: pod, trial)
+    var explanation = trial.fits ? explainSchedulingDelay(of: pod) : explainUnschedulable(of: pod, trial)
     explanation.table = trial.fits ? trial.scores : trial.verdicts
     guard !trial.fits, let group = trial.group, group.needed > 1 else { return explanation }
-    return explanation.causing(
+    return explanation.prependingEffect(
       "its pod group \(group.name) needs \(group.needed) pods scheduled together, "
         + "but there is room for only \(group.held)")
   }
 
   /// Returns the scheduler's own message, for a user who may not read the objects behind its
   /// decision.
-  private func reportedPendingReason(of pod: StoredObject) -> Explanation {
+  private func explainReportedPendingReason(of pod: StoredObject) -> Explanation {
     let message = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.message ?? ""
-    return (message.isEmpty ? nil : Explanation(clause(of: message)))
-      ?? missingReconciler(of: scheduling.electionName, waitingSince: pod.meta.creationTime)
+    return (message.isEmpty ? nil : Explanation(formatAsClause(of: message)))
+      ?? explainMissingLeader(of: scheduling.electionName, waitingSince: pod.meta.creationTime)
       ?? Explanation("it has not been scheduled yet")
   }
 
-  private func clusterWideBlocker(to pod: StoredObject) -> Explanation? {
+  private func explainClusterWideBlocker(to pod: StoredObject) -> Explanation? {
     let wasProcessed = CoreV1.Pod(pod).status.conditions["PodScheduled"] != nil
     guard scheduling.profiles[pod.schedulerName] != nil || wasProcessed else {
       return Explanation(
@@ -55,7 +55,7 @@ extension Explainer {
         suggestion: "it will be scheduled when spec.schedulingGates is empty")
     }
     do {
-      _ = try DeviceAllocationTracker(view).filter(for: pod)
+      _ = try DeviceAllocationTracker(view).makeDeviceFilter(for: pod)
     } catch {
       return Explanation(error.message)
     }
@@ -74,16 +74,16 @@ extension Explainer {
     }
     var volumes = VolumeBindingTracker(view)
     do {
-      _ = try volumes.filter(for: pod)
+      _ = try volumes.makeVolumeFilter(for: pod)
       return nil
     } catch {
-      return unboundClaim(of: pod) {
+      return explainUnboundClaim(of: pod) {
         !$0.volumeName.isEmpty || $0.storageClass(in: view)?.waitsForConsumer != true
       } ?? Explanation(error.message)
     }
   }
 
-  private func unboundClaim(
+  private func explainUnboundClaim(
     of pod: StoredObject, where isRelevant: (VolumeClaim) -> Bool
   ) -> Explanation? {
     pod.claimKeys.compactMap { VolumeClaim(view[$0]) }
@@ -92,14 +92,14 @@ extension Explainer {
   }
 
   /// Explains a pod that would fit on some node, possibly after preemption.
-  private func explainDelay(of pod: StoredObject) -> Explanation {
-    if let claim = unboundClaim(of: pod, where: { $0.selectedNode != nil }) { return claim }
-    if let notRunning = missingReconciler(
+  private func explainSchedulingDelay(of pod: StoredObject) -> Explanation {
+    if let claim = explainUnboundClaim(of: pod, where: { $0.selectedNode != nil }) { return claim }
+    if let notRunning = explainMissingLeader(
       of: scheduling.electionName, waitingSince: pod.meta.creationTime)
     {
       return notRunning
     }
-    return unboundClaim(of: pod) { _ in true }
+    return explainUnboundClaim(of: pod) { _ in true }
       ?? Explanation("the scheduler has not assigned it to a node yet")
   }
 
@@ -109,50 +109,50 @@ extension Explainer {
     if let node = pod.nominatedNode,
       let victim = view.pods(onNode: node).first(where: \.meta.isBeingDeleted)
     {
-      return explainDeletion(of: victim).causing("it is waiting for preempted pods to terminate")
+      return explainDeletion(of: victim).prependingEffect("it is waiting for preempted pods to terminate")
     }
     if let group = trial.group, group.needed - group.held > 1 {
       let suggestion = "free up capacity for \(group.needed - group.held) more pods of the group"
       return Explanation(trial.outcome, trial.blockerSummary, suggestion: suggestion)
     }
-    let preemption = trial.preemption(in: view)
+    let preemption = trial.predictPreemption(in: view)
     if case .possible(let node) = preemption {
-      return explainDelay(of: pod).causing("preemption on \(node) has not started yet")
+      return explainSchedulingDelay(of: pod).prependingEffect("preemption on \(node) has not started yet")
     }
     var explanation = Explanation(trial.outcome, trial.blockerSummary)
     let suggestions = SchedulingSuggestions(trial, in: view, now: now).all
     if !suggestions.isEmpty {
       explanation.suggestion = "it would fit " + suggestions.prefix(3).joined(separator: ", or ")
-    } else if let cause = problemOfAllNodes(trial) {
-      return cause.causing(trial.outcome)
+    } else if let cause = explainAllNodesFailing(trial) {
+      return cause.prependingEffect(trial.outcome)
     } else {
       explanation.suggestion = "no single change was found that would make it fit"
     }
     explanation.notes = suggestions.map { "The pod would fit \($0)." }
     if case .blocked(let blocker) = preemption {
       explanation.notes.append("Preemption is not possible: \(blocker.rawValue).")
-      if blocker == .budget { explanation.suggestion? += "; " + budgetMessage(against: trial) }
+      if blocker == .budget { explanation.suggestion? += "; " + disruptionBudgetMessage(against: trial) }
     }
     return explanation
   }
 
-  private func budgetMessage(against trial: SchedulingDryRun) -> String {
+  private func disruptionBudgetMessage(against trial: SchedulingDryRun) -> String {
     let lowerPriority = trial.nodes.flatMap(\.assignedPods).filter {
       $0.priority < trial.signature.priority
     }
     let exhausted = Dictionary(grouping: lowerPriority.map(\.pod), by: \.meta.namespace).values
-      .flatMap { DisruptionBudget.covering($0, in: view) }.filter {
-        VoluntaryEviction.allowance(of: $0, in: view) == 0
+      .flatMap { DisruptionBudget.budgetsCovering($0, in: view) }.filter {
+        VoluntaryEviction.allowedEvictionCount(of: $0, in: view) == 0
       }
     let names = Set(exhausted.map(\.stored.qualifiedName)).sorted().prefix(3).joined(
       separator: ", ")
-    return SchedulingVerdict.PreemptionFailure.budget.rawValue
+    return UnschedulableVerdict.PreemptionFailure.budget.rawValue
       + (names.isEmpty ? "" : " (\(names))")
   }
 
   /// Returns the first node's problem, if every node has one.
-  private func problemOfAllNodes(_ trial: SchedulingDryRun) -> Explanation? {
-    let problems = trial.nodes.map { problem(ofNode: $0.name) }
+  private func explainAllNodesFailing(_ trial: SchedulingDryRun) -> Explanation? {
+    let problems = trial.nodes.map { explainProblem(ofNode: $0.name) }
     return problems.contains(nil) ? nil : problems.first ?? nil
   }
 }

@@ -8,15 +8,15 @@ extension Explainer {
     guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
     if pod.meta.isBeingDeleted { return explainDeletion(of: pod) }
     if info.phase == .succeeded { return Explanation("\(pod.title) has succeeded") }
-    if info.phase == .failed { return failure(of: pod).causing("\(pod.title) has failed") }
-    if info.node.isEmpty { return explainPending(of: pod).causing("\(pod.title) is Pending") }
+    if info.phase == .failed { return explainFailure(of: pod).prependingEffect("\(pod.title) has failed") }
+    if info.node.isEmpty { return explainPending(of: pod).prependingEffect("\(pod.title) is Pending") }
     let state = info.phase == .pending ? "is Pending" : "is not ready"
-    if let cause = problem(ofNode: info.node) {
-      return cause.causing("\(pod.title) \(info.isReady ? "may have stopped" : state)")
+    if let cause = explainProblem(ofNode: info.node) {
+      return cause.prependingEffect("\(pod.title) \(info.isReady ? "may have stopped" : state)")
     }
-    guard info.isReady else { return readinessBlocker(to: pod).causing("\(pod.title) \(state)") }
+    guard info.isReady else { return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)") }
     var explanation = Explanation("\(pod.title) is ready on node/\(info.node)")
-    if !isPartial { explanation.table = placement(of: pod).scores }
+    if !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
     return explanation
   }
 
@@ -28,12 +28,12 @@ extension Explainer {
       ?? isPartial
   }
 
-  private func failure(of pod: StoredObject) -> Explanation {
+  private func explainFailure(of pod: StoredObject) -> Explanation {
     let status = CoreV1.Pod(pod).status
     if let text = [status.message, status.reason].first(where: { !$0.isEmpty }) {
-      return Explanation(clause(of: text))
+      return Explanation(formatAsClause(of: text))
     }
-    for container in ContainerReport.all(of: pod) {
+    for container in ContainerStatusReport.containerReports(of: pod) {
       guard let termination = container.terminationDescription, !container.hasSucceeded else {
         continue
       }
@@ -42,11 +42,11 @@ extension Explainer {
     return Explanation("its node reported a failure without a reason")
   }
 
-  private func readinessBlocker(to pod: StoredObject) -> Explanation {
-    let containers = ContainerReport.all(of: pod)
+  private func explainReadinessBlocker(to pod: StoredObject) -> Explanation {
+    let containers = ContainerStatusReport.containerReports(of: pod)
     guard !containers.isEmpty else {
       // The dispatcher has no leader election, so check a reconciler in the same process.
-      return missingReconciler(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
+      return explainMissingLeader(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
         ?? Explanation("node/\(pod.pod?.node ?? "") has not reported its status yet")
     }
     if let cause = containers.lazy.compactMap(\.problem).first { return cause }
@@ -67,16 +67,16 @@ extension Explainer {
         about: pod, reasons: ["FailedAttachVolume", "SuccessfulAttachVolume"])
       let volumeCause =
         attachment?.type == "Warning"
-        ? attachment.map { clause(of: $0.message) }
-        : pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first
+        ? attachment.map { formatAsClause(of: $0.message) }
+        : pod.claimKeys.compactMap { view[$0].flatMap(latestVolumeProblem) }.first
       let step = newestEvent(about: pod, reasons: reasons)?.reason ?? "FailedMount"
       let message =
         (step == "FailedMount" ? volumeCause : nil) ?? unready.waitingMessage
-        ?? warning(about: pod, reasons: reasons)
+        ?? newestWarningMessage(about: pod, reasons: reasons)
       return message.map { Explanation("\(unready.title) cannot be set up", $0) }
         ?? Explanation("\(unready.title) is being created, or its image is being pulled")
     }
-    if let message = warning(about: pod, reasons: ["Unhealthy"]) {
+    if let message = newestWarningMessage(about: pod, reasons: ["Unhealthy"]) {
       return Explanation("\(unready.title) is failing a probe", message)
     }
     if let (name, seconds) = unready.delayedProbe {

@@ -8,7 +8,7 @@ extension Explainer {
   func explain(policy object: StoredObject) -> Explanation {
     let (namespace, name) = (object.meta.namespace, object.meta.name)
     guard let record = view[.policy(.policy(namespace: namespace, name: name))] else {
-      return missingReconciler(of: NetworkPolicyReconciler().name)
+      return explainMissingLeader(of: NetworkPolicyReconciler().name)
         ?? Explanation(
           "\(object.title) has not been sent to the nodes yet",
           suggestion: "check again in a moment")

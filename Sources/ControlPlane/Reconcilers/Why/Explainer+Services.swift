@@ -11,22 +11,22 @@ extension Explainer {
     }
     let selector = spec.selector.entries.map { ($0.name, $0.value) }
     let balanced = LoadBalancerService(service)
-    if let balanced, balanced.ingress.isEmpty, let cause = problem(ofBalancer: balanced) {
-      return cause.causing("\(service.title) has no external address")
+    if let balanced, balanced.ingress.isEmpty, let cause = explainProblem(ofBalancer: balanced) {
+      return cause.prependingEffect("\(service.title) has no external address")
     }
-    let endpoints = readyEndpoints(of: service)
+    let endpoints = readyEndpointCount(of: service)
     if endpoints == 0, hasOnlyCompletedPods(selector, inNamespaceOf: service) {
       return Explanation("\(service.title) has no endpoints, because all its pods have completed")
     }
-    if let cause = blocker(to: service, selector, endpoints: endpoints) {
-      return cause.causing("\(service.title) has no ready endpoints")
+    if let cause = explainTrafficBlocker(to: service, selector, endpoints: endpoints) {
+      return cause.prependingEffect("\(service.title) has no ready endpoints")
     }
     let state = "\(service.title) has \(pluralize(endpoints, "ready endpoint"))"
-    if let cause = balanced.flatMap(problem(ofBalancer:)) {
-      return cause.causing("\(state), but its load balancer is not working")
+    if let cause = balanced.flatMap(explainProblem(ofBalancer:)) {
+      return cause.prependingEffect("\(state), but its load balancer is not working")
     }
     return Explanation(
-      state, suggestion: undeclaredPort(of: service, pods(by: selector, inNamespaceOf: service)))
+      state, suggestion: undeclaredPortHint(of: service, selectedPods(by: selector, inNamespaceOf: service)))
   }
 
   private func hasOnlyCompletedPods(
@@ -41,21 +41,21 @@ extension Explainer {
       && phases.allSatisfy { $0 == "Succeeded" || $0 == "Failed" }
   }
 
-  private func blocker(
+  private func explainTrafficBlocker(
     to service: StoredObject, _ selector: [(String, String)], endpoints: Int
   ) -> Explanation? {
     guard !selector.isEmpty else {
       return endpoints > 0
         ? nil : Explanation("it has no selector, and no endpoints were created for it")
     }
-    let selected = pods(by: selector, inNamespaceOf: service)
-    guard let first = selected.first else { return mismatch(of: selector, inNamespaceOf: service) }
+    let selected = selectedPods(by: selector, inNamespaceOf: service)
+    guard let first = selected.first else { return explainSelectorMismatch(of: selector, inNamespaceOf: service) }
     let publishesNotReady = CoreV1.Service(service).spec.publishNotReadyAddresses
     guard publishesNotReady || selected.contains(where: isServing) else {
       return explain(pod: first)
     }
     let names = Set(selected.flatMap(Self.ports).map(\.name))
-    let targets = Self.targets(of: service)
+    let targets = Self.targetPorts(of: service)
     if case .string(let name) = targets.first,
       targets.allSatisfy({ if case .string(let name) = $0 { !names.contains(name) } else { false } }
       )
@@ -64,13 +64,13 @@ extension Explainer {
         "none of its pods has a port named \(name)", suggestion: "correct its targetPort")
     }
     guard endpoints == 0 else { return nil }
-    return missingReconciler(of: "endpointslice")
+    return explainMissingLeader(of: "endpointslice")
       ?? Explanation("its EndpointSlices are not updated yet")
   }
 
   /// Explains a selector that matches no pod. The pod that differs in the fewest labels is most
   /// likely the intended one.
-  private func mismatch(of selector: [(String, String)], inNamespaceOf service: StoredObject)
+  private func explainSelectorMismatch(of selector: [(String, String)], inNamespaceOf service: StoredObject)
     -> Explanation
   {
     let text = selector.map { "\($0)=\($1)" }.joined(separator: ",")
@@ -80,7 +80,7 @@ extension Explainer {
       let others = selector.filter { $0.0 != name }
       let near = pods.filter { pod in others.allSatisfy { pod.meta.labels[$0] == $1 } }
       let values = Set(near.compactMap { $0.meta.labels[name] }).sorted()
-      if let intended = Spelling.nearest(to: value, among: values) {
+      if let intended = SpellingSuggester.nearest(to: value, among: values) {
         explanation.suggestion = "the selector would match pods with \(name)=\(intended)"
       } else if !others.isEmpty, !near.isEmpty, explanation.suggestion == nil {
         explanation.suggestion = "the selector would match pods if you removed \(name) from it"
@@ -90,10 +90,10 @@ extension Explainer {
   }
 
   /// A pod need not declare its ports, so this is only a hint.
-  private func undeclaredPort(of service: StoredObject, _ pods: [StoredObject]) -> String? {
+  private func undeclaredPortHint(of service: StoredObject, _ pods: [StoredObject]) -> String? {
     let ports = pods.flatMap(Self.ports)
     let declared = Set(ports.map(\.containerPort)).sorted()
-    let undeclared = Self.targets(of: service).first { target in
+    let undeclared = Self.targetPorts(of: service).first { target in
       !ports.contains { target == .int(Int32($0.containerPort)) || target == .string($0.name) }
     }
     guard let undeclared, !declared.isEmpty else { return nil }
@@ -101,7 +101,7 @@ extension Explainer {
       + formatList(declared.map(String.init))
   }
 
-  private func pods(by selector: [(String, String)], inNamespaceOf service: StoredObject)
+  private func selectedPods(by selector: [(String, String)], inNamespaceOf service: StoredObject)
     -> [StoredObject]
   {
     view.objects(.pod, in: service.meta.namespace).filter { pod in
@@ -109,7 +109,7 @@ extension Explainer {
     }
   }
 
-  func readyEndpoints(of service: StoredObject) -> Int {
+  func readyEndpointCount(of service: StoredObject) -> Int {
     let slices = view.objects(.endpointSlice, in: service.meta.namespace).filter {
       $0.meta.labels["kubernetes.io/service-name"] == service.meta.name
     }.map { DiscoveryV1.EndpointSlice($0) }
@@ -125,7 +125,7 @@ extension Explainer {
     CoreV1.Pod(pod).spec.allContainers.flatMap(\.ports)
   }
 
-  private static func targets(of service: StoredObject) -> [IntOrString] {
+  private static func targetPorts(of service: StoredObject) -> [IntOrString] {
     CoreV1.Service(service).spec.ports.map { $0.targetPort ?? .int(Int32($0.port)) }
   }
 }

@@ -20,7 +20,7 @@ extension Explainer {
     }
     let available = active.count - unavailable.count
     let progress = status.conditions["Progressing"]
-    if progress?.reason == Rollout.replicaOverrideReason, unavailable.isEmpty,
+    if progress?.reason == DeploymentRollout.replicaOverrideReason, unavailable.isEmpty,
       !status.conditions.isTrue("ReplicaFailure"), let message = progress?.message
     {
       return Explanation("\(workload.title) is following its rollout strategy (\(message))")
@@ -38,14 +38,14 @@ extension Explainer {
     }
     let missing = max(1, desired - Int64(active.count))
     let cause =
-      unavailable.first.map { unavailability(of: $0, minReadySeconds: minReady) }
+      unavailable.first.map { explainUnavailability(of: $0, minReadySeconds: minReady) }
       ?? explainStall(of: workload, pods: pods, missing: missing)
-    return cause.causing("\(workload.title) \(state)")
+    return cause.prependingEffect("\(workload.title) \(state)")
   }
 
-  private func unavailability(of pod: StoredObject, minReadySeconds: Int64) -> Explanation {
+  private func explainUnavailability(of pod: StoredObject, minReadySeconds: Int64) -> Explanation {
     guard isServing(pod) else { return explain(pod: pod) }
-    return clockSkew("\(pod.title) became ready", at: pod.pod?.readySince)
+    return explainClockSkew("\(pod.title) became ready", at: pod.pod?.readySince)
       ?? Explanation("\(pod.title) has not been ready for minReadySeconds (\(minReadySeconds)) yet")
   }
 
@@ -56,35 +56,35 @@ extension Explainer {
     let isUntouched = status.observedGeneration == 0 && pods.isEmpty
     let reconciler = workload.objectKey?.kind.name.lowercased() ?? ""
     let since = isUntouched ? workload.meta.creationTime : nil
-    if let notRunning = missingReconciler(of: reconciler, waitingSince: since) { return notRunning }
+    if let notRunning = explainMissingLeader(of: reconciler, waitingSince: since) { return notRunning }
     if AppsV1.Deployment(workload).spec.paused {
       let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
       return Explanation("it is paused", suggestion: "run '\(command)'")
     }
-    if !isPartial, let admissionFailure = admissionFailure(ofPodOf: workload, missing: missing) {
+    if !isPartial, let admissionFailure = explainAdmissionFailure(ofPodOf: workload, missing: missing) {
       return admissionFailure
     }
     // A webhook's decision is only known from a real attempt.
     if let failure = status.conditions["ReplicaFailure"]?.message {
-      return Explanation("its new pods are rejected", clause(of: failure))
+      return Explanation("its new pods are rejected", formatAsClause(of: failure))
     }
     if let terminating = pods.first(where: \.meta.isBeingDeleted) {
       return explainDeletion(of: terminating)
     }
     if let failed = pods.first(where: { $0.pod?.phase == .failed }) {
-      return explain(pod: failed).causing("it is backing off after a pod failure")
+      return explain(pod: failed).prependingEffect("it is backing off after a pod failure")
     }
     if let progress = status.conditions["Progressing"], progress.status == "False" {
-      return Explanation(clause(of: progress.message))
+      return Explanation(formatAsClause(of: progress.message))
     }
     return Explanation(
-      warning(about: workload) ?? "its controller has not finished reconciling it yet")
+      newestWarningMessage(about: workload) ?? "its controller has not finished reconciling it yet")
   }
 
   /// Runs admission for one more pod of the template. Returns nil if it would be admitted.
-  private func admissionFailure(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
+  private func explainAdmissionFailure(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
     let template = AnyKind.Workload(workload).spec.template
-    let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload).json
+    let pod = template.makePod(named: "trial-\(workload.meta.uid)", of: workload).json
     var registry = ObjectRegistry(writer: "why")
     registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty
     var context = PlanContext(now: now, random: PRNG(seed: 0))
@@ -95,7 +95,7 @@ extension Explainer {
       return nil
     } catch .forbidden(_, _, let reason) {
       return QuotaExcess(reason)?.explanation(forPods: missing)
-        ?? Explanation("its new pods are rejected", clause(of: reason))
+        ?? Explanation("its new pods are rejected", formatAsClause(of: reason))
     } catch {
       // Controllers add fields to their templates, so validation errors of the bare template are
       // ignored.

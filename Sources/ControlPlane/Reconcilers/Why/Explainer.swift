@@ -33,7 +33,7 @@ public struct Explainer {
   }
 
   /// Returns the objects that an explanation may need. A nil namespace means all namespaces.
-  public static func requiredObjects(for object: StoredObject, types: APITypes = APITypes()) -> [(
+  public static func requiredCollections(for object: StoredObject, types: APITypes = APITypes()) -> [(
     kind: Kind, namespace: String?
   )] {
     let clusterWideKinds: [Kind] = [
@@ -67,7 +67,7 @@ public struct Explainer {
     case .ingress?: return explain(ingress: object)
     case .networkPolicy?: return explain(policy: object)
     case .node?:
-      return problem(ofNode: object.meta.name) ?? pressure(on: object)
+      return explainProblem(ofNode: object.meta.name) ?? explainPressure(on: object)
         ?? Explanation("\(object.title) is ready")
     case .namespace?: return Explanation("\(object.title) is active")
     default:
@@ -79,21 +79,21 @@ public struct Explainer {
 
   // MARK: - Common causes
 
-  func missingReconciler(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
+  func explainMissingLeader(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
     guard !elected.contains(reconciler) else { return nil }
     let isScheduler = reconciler == scheduling.electionName
     let program = isScheduler ? "scheduler" : "controller-manager"
     let runsOthers = !isScheduler && elected.contains { !$0.hasPrefix("scheduler") }
-    let wait = age(since: waitingSince).map { " (waiting for \($0))" } ?? ""
+    let wait = formattedAge(since: waitingSince).map { " (waiting for \($0))" } ?? ""
     return Explanation(
       "no \(program) is running\(runsOthers ? " the \(reconciler) reconciler" : "")\(wait)",
       suggestion: "start one with 'keelson up' or 'keelson \(program)'")
   }
 
   /// Explains a timestamp that is in the future; nil for any other timestamp.
-  func clockSkew(_ event: String, at time: WallTime?) -> Explanation? {
+  func explainClockSkew(_ event: String, at time: WallTime?) -> Explanation? {
     guard let time, seconds(from: now, to: time) > Self.skewSecondsMax else { return nil }
-    let ahead = Age.text(seconds: seconds(from: now, to: time))
+    let ahead = AgeFormatter.text(seconds: seconds(from: now, to: time))
     return Explanation(
       "a host's clock is wrong", "\(event) at \(time.rfc3339), which is \(ahead) in the future",
       suggestion:
@@ -101,7 +101,7 @@ public struct Explainer {
   }
 
   /// Explains a node problem; nil if the node sends heartbeats and is ready.
-  func problem(ofNode name: String) -> Explanation? {
+  func explainProblem(ofNode name: String) -> Explanation? {
     guard let node = view[ObjectKey(.node, name: name)] else {
       if isPartial { return nil }
       return Explanation("node/\(name) does not exist", suggestion: "start its node agent")
@@ -117,10 +117,10 @@ public struct Explainer {
     let message = NodeLiveness.readyCondition(of: node)?.message ?? ""
     return message.isEmpty
       ? Explanation("node/\(name) is not ready")
-      : Explanation("node/\(name) is not ready", clause(of: message))
+      : Explanation("node/\(name) is not ready", formatAsClause(of: message))
   }
 
-  private func pressure(on node: StoredObject) -> Explanation? {
+  private func explainPressure(on node: StoredObject) -> Explanation? {
     let conditions = CoreV1.Node(node).status.conditions
     let active = [
       ("DiskPressure", "disk space"), ("MemoryPressure", "memory"), ("PIDPressure", "process IDs"),
@@ -132,8 +132,8 @@ public struct Explainer {
   }
 
   /// Returns the message of the newest warning about an object, of one of these reasons if any.
-  func warning(about object: StoredObject, reasons: [String] = []) -> String? {
-    newestEvent(about: object, type: "Warning", reasons: reasons).map { clause(of: $0.message) }
+  func newestWarningMessage(about object: StoredObject, reasons: [String] = []) -> String? {
+    newestEvent(about: object, type: "Warning", reasons: reasons).map { formatAsClause(of: $0.message) }
   }
 
   func newestEvent(about object: StoredObject, type: String? = nil, reasons: [String])
@@ -150,9 +150,9 @@ public struct Explainer {
   // MARK: - Time
 
   /// Returns the formatted age, or nil for a time that is unknown or in the future.
-  func age(since time: WallTime?) -> String? {
+  func formattedAge(since time: WallTime?) -> String? {
     guard let time, time <= now else { return nil }
-    return Age.text(seconds: seconds(from: time, to: now))
+    return AgeFormatter.text(seconds: seconds(from: time, to: now))
   }
 
   private func seconds(from earlier: WallTime, to later: WallTime) -> Int64 {

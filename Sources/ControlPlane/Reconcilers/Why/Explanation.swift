@@ -16,7 +16,7 @@ public struct Explanation: Equatable, Sendable {
   }
 
   /// Returns the explanation with `effect` prepended as a consequence.
-  func causing(_ effect: String) -> Explanation {
+  func prependingEffect(_ effect: String) -> Explanation {
     var longer = self
     longer.chain.insert(effect, at: 0)
     return longer
@@ -50,7 +50,7 @@ func formatList(_ items: [String]) -> String {
 }
 
 /// Converts a message to a clause: one line, without a final period.
-func clause(of message: String) -> String {
+func formatAsClause(of message: String) -> String {
   var text = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
   while text.last == "." { text.removeLast() }
   return text

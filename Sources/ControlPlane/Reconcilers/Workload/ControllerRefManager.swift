@@ -18,22 +18,22 @@ struct ControllerRefManager {
     controlled: [StoredObject]? = nil, where isIncluded: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in controlled ?? Self.controlled(kind, by: owner, in: view) where isIncluded(object)
+    for object in controlled ?? Self.controlledObjects(kind, by: owner, in: view) where isIncluded(object)
     {
       if selector.matches(object.meta.labels) {
         owned.append(object)
       } else {
-        steps.append(Step([.update(from: object, to: object.json.without(owner: owner.meta.uid))]))
+        steps.append(Step([.update(from: object, to: object.json.removingReference(owner: owner.meta.uid))]))
       }
     }
     var adopted: [StoredObject] = []
-    for object in view.uncontrolled(kind, in: ownerKey.namespace, matching: selector)
+    for object in view.objectsWithoutController(kind, in: ownerKey.namespace, matching: selector)
     where !object.meta.isBeingDeleted && isIncluded(object) {
       adopted.append(object)
       // The guard prevents an adoption by an owner that is being deleted.
       steps.append(
         Step(
-          [.update(from: object, to: object.json.adding(owner: .controller(owner, ownerKey)))],
+          [.update(from: object, to: object.json.addingReference(owner: .controller(owner, ownerKey)))],
           guards: [.unchanged(owner)]))
     }
     if !adopted.isEmpty {
@@ -43,7 +43,7 @@ struct ControllerRefManager {
   }
 
   /// Returns the objects of a kind in the owner's namespace that the owner controls.
-  static func controlled(
+  static func controlledObjects(
     _ kind: Kind, by owner: StoredObject, in view: ClusterView
   ) -> [StoredObject] {
     let (namespace, uid) = (owner.objectKey?.namespace, owner.meta.uid)
@@ -81,15 +81,15 @@ extension StoredObject {
 }
 
 extension JSONObject {
-  func without(owner uid: String) -> JSONObject {
+  func removingReference(owner uid: String) -> JSONObject {
     var object = AnyKind.Object(self)
     object.metadata.ownerReferences.removeAll { $0.uid == uid }
     return object.json
   }
 
   /// Returns the object with exactly one reference to an owner.
-  func adding(owner: OwnerReference) -> JSONObject {
-    var object = AnyKind.Object(without(owner: owner.uid))
+  func addingReference(owner: OwnerReference) -> JSONObject {
+    var object = AnyKind.Object(removingReference(owner: owner.uid))
     object.metadata.ownerReferences.append(owner.view)
     return object.json
   }

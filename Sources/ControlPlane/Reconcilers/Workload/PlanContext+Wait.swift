@@ -6,7 +6,7 @@ import ReconcilerKit
 extension PlanContext {
   /// Returns the delay until a wall-clock time, capped at one minute. Timers use the monotonic
   /// clock, which stops while the host sleeps and ignores changes to the date.
-  func wait(until time: WallTime) -> Duration {
+  func cappedDelay(until time: WallTime) -> Duration {
     .milliseconds(min(max(now, time), now.adding(seconds: 60)).milliseconds - now.milliseconds)
   }
 }

@@ -29,21 +29,21 @@ struct PodControl {
   }
 
   /// `message` replaces the event's usual text.
-  func create(_ pod: CoreV1.Pod, message: String? = nil) -> Step {
-    step(
+  func createStep(_ pod: CoreV1.Pod, message: String? = nil) -> Step {
+    makeStepWithEvent(
       .create(.pod, pod.json), "SuccessfulCreate", message ?? "Created pod: \(pod.metadata.name)")
   }
 
   /// `message` replaces the event's usual text.
-  func delete(_ pod: StoredObject, message: String? = nil) -> Step {
-    step(
+  func deleteStep(_ pod: StoredObject, message: String? = nil) -> Step {
+    makeStepWithEvent(
       .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
   /// Replaces the steps that would create an object that the owner's selector does not match with
   /// one warning. That happens if the selector uses a label that the controller sets itself. Such
   /// an object would be released and recreated forever.
-  func droppingUnselected(_ steps: [Step], by selector: LabelSelector, in view: ClusterView)
+  func droppingUnselectedCreations(_ steps: [Step], by selector: LabelSelector, in view: ClusterView)
     -> [Step]
   {
     let selected = steps.filter { step in
@@ -56,26 +56,26 @@ struct PodControl {
     let message =
       "Error creating: spec.selector uses a label that the controller sets itself. "
       + "Recreate \(owner.meta.name) with a selector that uses only your own labels."
-    return selected + Plan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
+    return selected + ReconcilePlan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
   /// Returns the warning for a pod creation or deletion that the registry rejected.
-  func failure(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
+  func rejectionEvent(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
     PlannedEvent(
       regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
       message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
 
-  private func step(_ intent: Intent, _ reason: String, _ message: String) -> Step {
+  private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step {
     Step(
       [intent], guards: [.unchanged(owner)],
       event: PlannedEvent(regarding: owner, reason: reason, message: message))
   }
 }
 
-extension Plan {
+extension ReconcilePlan {
   /// Returns a plan with up to one burst of independent steps.
-  static func burst(of steps: [Step]) -> Plan {
-    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
+  static func limitedToBurst(of steps: [Step]) -> ReconcilePlan {
+    ReconcilePlan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }
 }

@@ -4,7 +4,7 @@ import ReconcilerKit
 extension CoreV1.PodTemplateSpec {
   /// Returns a pod that `owner` controls (controller.GetPodFromTemplate). `labels` and
   /// `annotations` are added to the template's. `generateName` is `<owner>-` by default.
-  func pod(
+  func makePod(
     named name: String, of owner: StoredObject, generateName: String? = nil,
     labels: [String: String] = [:], annotations: [String: String] = [:]
   ) -> CoreV1.Pod {

@@ -19,15 +19,15 @@ public protocol WorkloadController: Reconciler {
   /// Returns whether an object without a controller is a candidate for adoption. True by default.
   func mayAdopt(_ object: StoredObject) -> Bool
   /// Plans for an owner that exists, even if it is being deleted.
-  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
+  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
 }
 
 extension WorkloadController {
   public var electsLeader: Bool { true }
   public var batchesChanges: Bool { true }
   public var watches: [Kind] { [] }
-  public var collections: [Collection] {
-    ([kind] + owns + watches).sorted { $0.plural < $1.plural }.map(Collection.objects)
+  public var collections: [KeyCollection] {
+    ([kind] + owns + watches).sorted { $0.plural < $1.plural }.map(KeyCollection.objects)
   }
 
   public func owners(
@@ -60,7 +60,7 @@ extension WorkloadController {
     return affected.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     owner(at: key, in: view).map { plan(for: $0, in: view, context: &context) } ?? .nothing
   }
 

@@ -30,7 +30,7 @@ struct WorkloadScale {
     else {
       throw NoScaleError(message: "\(kind.name) \"\(object.meta.name)\" has no scale subresource")
     }
-    let json = custom.read(object.json)
+    let json = custom.normalizedFromStorage(object.json)
     path = paths.specReplicas
     guard let desired = path.value(in: json) else {
       throw NoScaleError(message: "the spec replicas field \"\(path.text)\" does not exist")

@@ -5,15 +5,15 @@ public struct AccessAttributes: Equatable, Sendable {
   /// The verb, such as `get`, `list` or `impersonate`. For a non-resource path, the HTTP method in
   /// lower case.
   public var verb: String
-  public var target: Target
+  public var target: RequestTarget
 
-  public enum Target: Equatable, Sendable {
-    case resource(Resource)
+  public enum RequestTarget: Equatable, Sendable {
+    case resource(ResourceAttributes)
     /// A non-resource path, such as `/healthz`.
     case path(String)
   }
 
-  public struct Resource: Equatable, Sendable {
+  public struct ResourceAttributes: Equatable, Sendable {
     /// Empty for the core group.
     public var group: String
     public var plural: String
@@ -41,7 +41,7 @@ public struct AccessAttributes: Equatable, Sendable {
     }
   }
 
-  public init(verb: String, _ target: Target) {
+  public init(verb: String, _ target: RequestTarget) {
     self.verb = verb
     self.target = target
   }
@@ -58,7 +58,7 @@ public struct AccessAttributes: Equatable, Sendable {
 extension AccessAttributes {
   /// Describes a verb on objects of a kind. A nil namespace means the whole cluster.
   public init(_ verb: String, _ kind: Kind, in namespace: String?, name: String = "") {
-    let resource = AccessAttributes.Resource(
+    let resource = AccessAttributes.ResourceAttributes(
       group: kind.group, plural: kind.plural, namespace: namespace ?? "", name: name)
     self.init(verb: verb, .resource(resource))
   }

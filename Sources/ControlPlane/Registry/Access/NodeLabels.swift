@@ -1,7 +1,7 @@
 import Base
 
 /// The rules for labels that a node sets on itself (kube-apiserver's NodeRestriction plugin).
-public enum NodeLabels {
+public enum NodeLabelRestrictions {
   /// The labels in Kubernetes' domains that a node may set (kubelet/pkg/apis well_known_labels).
   private static let allowed: Set<String> = [
     "beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type", "beta.kubernetes.io/os",
@@ -14,8 +14,8 @@ public enum NodeLabels {
   /// Whether only an administrator may set the label.
   public static func isRestricted(_ label: String) -> Bool {
     guard let domain = label.split(atFirst: "/")?.before else { return false }
-    func isIn(_ parent: String) -> Bool { ".\(domain)".hasSuffix(bytes: ".\(parent)") }
-    guard isIn("kubernetes.io") || isIn("k8s.io") else { return false }
-    return !allowed.contains(label) && !isIn("kubelet.kubernetes.io") && !isIn("node.kubernetes.io")
+    func isInDomain(_ parent: String) -> Bool { ".\(domain)".hasSuffix(bytes: ".\(parent)") }
+    guard isInDomain("kubernetes.io") || isInDomain("k8s.io") else { return false }
+    return !allowed.contains(label) && !isInDomain("kubelet.kubernetes.io") && !isInDomain("node.kubernetes.io")
   }
 }

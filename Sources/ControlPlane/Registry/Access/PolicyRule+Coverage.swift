@@ -11,12 +11,12 @@ extension PolicyRule {
 
   /// Returns the parts of `requested` that `held` does not cover, as small rules: one group,
   /// resource and name, or one path, each with the missing verbs.
-  public static func missing(from held: [PolicyRule], of requested: [PolicyRule]) -> [PolicyRule] {
+  public static func uncoveredRules(from held: [PolicyRule], of requested: [PolicyRule]) -> [PolicyRule] {
     var missing: [PolicyRule] = []
     var budget = comparisonsMax
     func isCovered(_ rule: PolicyRule) -> Bool {
       for heldRule in held {
-        budget -= heldRule.comparisons(with: rule)
+        budget -= heldRule.maxComparisonCount(with: rule)
         guard budget >= 0 else { return false }
         if heldRule.covers(rule) { return true }
       }
@@ -30,33 +30,33 @@ extension PolicyRule {
       }
       missing += parts.filter { !isCovered($0) }
     }
-    return joined(missing)
+    return mergingVerbs(missing)
   }
 
   /// Whether everything that `rule` allows is allowed by this one alone.
   func covers(_ rule: PolicyRule) -> Bool {
-    guard Self.all(rule.verbs, in: verbs) else { return false }
+    guard Self.areAllMatched(rule.verbs, in: verbs) else { return false }
     if !rule.paths.isEmpty {
       return rule.resources.isEmpty
-        && rule.paths.allSatisfy { path in paths.contains { Self.path($0, covers: path) } }
+        && rule.paths.allSatisfy { path in paths.contains { Self.pathPattern($0, covers: path) } }
     }
-    return Self.all(rule.groups, in: groups)
-      && (resources.contains("*") || rule.resources.allSatisfy(hasResource))
+    return Self.areAllMatched(rule.groups, in: groups)
+      && (resources.contains("*") || rule.resources.allSatisfy(matchesResource))
       && (names.isEmpty || !rule.names.isEmpty && rule.names.allSatisfy(names.contains(exactly:)))
   }
 
   /// An upper bound on the cost of `covers`.
-  private func comparisons(with rule: PolicyRule) -> Int {
+  private func maxComparisonCount(with rule: PolicyRule) -> Int {
     var count = 16 + verbs.count * rule.verbs.count + groups.count * rule.groups.count
     count += resources.count * rule.resources.count + names.count * rule.names.count
     return count + paths.count * rule.paths.count
   }
 
-  private static func all(_ texts: [String], in list: [String]) -> Bool {
+  private static func areAllMatched(_ texts: [String], in list: [String]) -> Bool {
     list.contains("*") || texts.allSatisfy(list.contains(exactly:))
   }
 
-  private func hasResource(_ text: String) -> Bool {
+  private func matchesResource(_ text: String) -> Bool {
     if resources.contains(exactly: text) { return true }
     guard let slash = text.utf8.lastIndex(of: UInt8(ascii: "/")) else { return false }
     return resources.contains(exactly: "*\(text[slash...])")
@@ -90,7 +90,7 @@ extension PolicyRule {
   }
 
   /// Merges parts that differ only in their verb, at the position of the first.
-  private static func joined(_ parts: [PolicyRule]) -> [PolicyRule] {
+  private static func mergingVerbs(_ parts: [PolicyRule]) -> [PolicyRule] {
     var joined: [PolicyRule] = []
     var indexes: [PolicyRule: Int] = [:]
     for part in parts {
@@ -117,7 +117,7 @@ extension PolicyRule {
       ("ResourceNames", names), ("Verbs", verbs),
     ]
     let parts = lists.filter { !$0.1.isEmpty }.map { name, texts in
-      "\(name):[\(texts.map(GoText.quoted).joined(separator: " "))]"
+      "\(name):[\(texts.map(GoStringFormatting.quoted).joined(separator: " "))]"
     }
     return "{\(parts.joined(separator: ", "))}"
   }

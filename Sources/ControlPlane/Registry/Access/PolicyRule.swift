@@ -52,27 +52,27 @@ public struct PolicyRule: Hashable, Sendable {
   public func allows(_ attributes: AccessAttributes) -> Bool {
     guard Self.has(attributes.verb, verbs) else { return false }
     switch attributes.target {
-    case .path(let path): return paths.contains { Self.path($0, covers: path) }
+    case .path(let path): return paths.contains { Self.pathPattern($0, covers: path) }
     case .resource(let resource):
       return Self.has(resource.group, groups)
         && (names.isEmpty || names.contains(exactly: resource.name))
-        && Self.has(resource.plural, resource.subresource, resources)
+        && Self.isMatchedByList(resource.plural, resource.subresource, resources)
     }
   }
 
   private static func has(_ text: String, _ list: [String]) -> Bool {
-    list.contains { $0.hasBytes(of: text) || $0 == "*" }
+    list.contains { $0.hasSameBytes(of: text) || $0 == "*" }
   }
 
-  private static func has(_ plural: String, _ subresource: String, _ list: [String]) -> Bool {
+  private static func isMatchedByList(_ plural: String, _ subresource: String, _ list: [String]) -> Bool {
     if subresource.isEmpty { return has(plural, list) }
     let qualified = "\(plural)/\(subresource)"
     return has(qualified, list) || list.contains(exactly: "*/\(subresource)")
   }
 
   /// Matches a path against a pattern, in which a trailing `*` matches any suffix.
-  static func path(_ pattern: String, covers path: String) -> Bool {
-    if pattern == "*" || pattern.hasBytes(of: path) { return true }
+  static func pathPattern(_ pattern: String, covers path: String) -> Bool {
+    if pattern == "*" || pattern.hasSameBytes(of: path) { return true }
     guard pattern.utf8.last == UInt8(ascii: "*") else { return false }
     return path.utf8.starts(with: pattern.utf8.dropLast())
   }

@@ -5,7 +5,7 @@ import Schemas
 
 extension AdmissionChain {
   /// The reason why a binding's params cannot be resolved.
-  private struct MissingParams: Error {
+  private struct MissingParamsError: Error {
     let text: String
   }
 
@@ -14,8 +14,8 @@ extension AdmissionChain {
   private static let exemptGroups = ["authentication.k8s.io", "authorization.k8s.io"]
 
   /// One evaluation of a policy, for one binding and one of its params.
-  struct Invocation {
-    let policy: Policy
+  struct PolicyInvocation {
+    let policy: AdmissionPolicy
     let binding: PolicyBinding
     let params: JSONObject?
     /// The version in which the policy sees the request.
@@ -27,7 +27,7 @@ extension AdmissionChain {
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.validatingPolicies.bound {
       for call in try invocations(of: policy, bindings, &decisions) {
-        let inputs = try inputs(in: call.version, cache: &byVersion)
+        let inputs = try expressionInputs(in: call.version, cache: &byVersion)
         decisions.evaluate(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
@@ -36,7 +36,7 @@ extension AdmissionChain {
   }
 
   /// Applies a mutating policy. Returns whether it has changed the object.
-  mutating func mutate(by policy: Policy, _ bindings: [PolicyBinding], _ applyDefaults: Edit)
+  mutating func mutate(by policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ applyDefaults: Edit)
     throws(Rejection) -> Bool
   {
     guard let before = request.object, request.operation != .connect else { return false }
@@ -51,14 +51,14 @@ extension AdmissionChain {
   }
 
   /// Applies each mutation to the result of the previous one. Returns the first failure.
-  private mutating func mutate(by call: Invocation, _ applyDefaults: Edit) throws(Rejection)
+  private mutating func mutate(by call: PolicyInvocation, _ applyDefaults: Edit) throws(Rejection)
     -> ExpressionFailure?
   {
     var failure: ExpressionFailure?
     for (index, mutation) in call.policy.mutations.enumerated() {
-      let versionedRequest = try versioned(call.version)
+      let versionedRequest = try requestInVersion(call.version)
       guard let object = versionedRequest.request.object else { break }
-      let inputs = inputs(versionedRequest).with(params: call.params)
+      let inputs = expressionInputs(versionedRequest).with(params: call.params)
       let mutated: JSONObject
       do throws(ExpressionFailure) {
         if index == 0, try !call.policy.conditions.areMet(by: inputs) { break }
@@ -74,7 +74,7 @@ extension AdmissionChain {
         continue
       }
       guard mutated != object else { continue }
-      var result = try unversioned(mutated)
+      var result = try convertedToRequestVersion(mutated)
       try applyDefaults(&result)
       request.object = result
     }
@@ -83,10 +83,10 @@ extension AdmissionChain {
 
   /// Returns the evaluations that the request needs, and records configuration errors.
   private func invocations(
-    of policy: Policy, _ bindings: [PolicyBinding], _ decisions: inout PolicyDecisions
-  ) throws(Rejection) -> [Invocation] {
+    of policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ decisions: inout PolicyDecisions
+  ) throws(Rejection) -> [PolicyInvocation] {
     guard !Self.exemptGroups.contains(request.resource.group),
-      let version = try version(for: policy.filter)
+      let version = try matchingVersion(for: policy.filter)
     else { return [] }
     let paramKind = policy.paramKind.flatMap {
       view.storedKind(apiVersion: $0.apiVersion, name: $0.name)
@@ -99,8 +99,8 @@ extension AdmissionChain {
       )
       return []
     }
-    var calls: [Invocation] = []
-    for binding in bindings where try self.version(for: binding.filter) != nil {
+    var calls: [PolicyInvocation] = []
+    for binding in bindings where try self.matchingVersion(for: binding.filter) != nil {
       // Only an API server's view is guaranteed to contain the roles, and params of any kind.
       let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
       guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
@@ -108,55 +108,55 @@ extension AdmissionChain {
       }
       let found: [StoredObject?]
       do {
-        found = try params(of: paramKind, binding.params)
+        found = try resolveParams(of: paramKind, binding.params)
       } catch {
         decisions.recordMisconfiguration(policy, binding, error.text)
         continue
       }
       for params in found {
         calls.append(
-          Invocation(
-            policy: policy, binding: binding, params: try clientView(params, as: paramKind),
+          PolicyInvocation(
+            policy: policy, binding: binding, params: try paramsAsServed(params, as: paramKind),
             version: version))
       }
     }
     return calls
   }
 
-  private func inputs(
+  private func expressionInputs(
     in version: Kind, cache: inout [String: ExpressionInputs]
   ) throws(Rejection) -> ExpressionInputs {
     if let inputs = cache[version.apiVersion] { return inputs }
-    let created = inputs(try versioned(version))
+    let created = expressionInputs(try requestInVersion(version))
     cache[version.apiVersion] = created
     return created
   }
 
   /// Returns params as a client would read them, in the version that the policy specifies.
-  private func clientView(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject?
+  private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject?
   {
     guard let json = params?.versionedJSON, let kind else { return nil }
-    return try converted(kind.custom?.read(json) ?? json, to: kind)
+    return try converted(kind.custom?.normalizedFromStorage(json) ?? json, to: kind)
   }
 
-  private static func delegationError(of policy: Policy) -> Rejection {
+  private static func delegationError(of policy: AdmissionPolicy) -> Rejection {
     .needsAPIServer(for: "\(policy.kindName) '\(policy.name)'")
   }
 
   /// Returns the params objects. The policy is evaluated once for each, or once with nil if it has
   /// no params.
-  private func params(
+  private func resolveParams(
     of kind: Kind?, _ reference: PolicyBinding.ParamReference?
-  ) throws(MissingParams) -> [StoredObject?] {
+  ) throws(MissingParamsError) -> [StoredObject?] {
     guard let kind, let reference else { return [nil] }
     var namespace = reference.namespace
     guard kind.isNamespaced || namespace.isEmpty else {
-      throw MissingParams(
+      throw MissingParamsError(
         text: "paramRef.namespace must not be provided for a cluster-scoped `paramKind`")
     }
     if kind.isNamespaced, namespace.isEmpty { namespace = request.namespace }
     guard kind.isNamespaced != namespace.isEmpty else {
-      throw MissingParams(
+      throw MissingParamsError(
         text: "cannot use namespaced paramRef in policy binding that matches cluster-scoped "
           + "resources")
     }
@@ -169,7 +169,7 @@ extension AdmissionChain {
         view[ObjectKey(kind, namespace: namespace, name: reference.name)].map { [$0] } ?? []
       }
     guard !found.isEmpty || reference.allowsNotFound else {
-      throw MissingParams(
+      throw MissingParamsError(
         text: "no params found for policy binding with `Deny` parameterNotFoundAction")
     }
     return found

@@ -13,7 +13,7 @@ extension AdmissionChain {
   /// object has changed, so that an injected container gets its token and its limits.
   /// - Returns: the request's object, which is nil for a delete.
   /// - Throws: a webhook's denial, or the call that must be made first.
-  mutating func mutate(
+  mutating func runMutatingAdmission(
     notes: inout AdmissionNotes, applyDefaults: Edit = { _ in }, readmit: Edit = { _ in }
   ) throws(Rejection) -> JSONObject? {
     let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
@@ -30,8 +30,8 @@ extension AdmissionChain {
           isReinvoked = policies[step].policy.isReinvoked
         } else {
           let index = step - policies.count
-          guard let versioned = try match(webhooks[index]) else { continue }
-          let call = webhooks[index].call(about: versioned, round: round)
+          guard let versioned = try matchingRequest(webhooks[index]) else { continue }
+          let call = webhooks[index].makeCall(about: versioned, round: round)
           isChanged = try mutate(
             by: call, webhooks[index], at: "round_\(round)_index_\(index)", &notes, applyDefaults)
           isReinvoked = webhooks[index].isReinvoked
@@ -66,8 +66,8 @@ extension AdmissionChain {
       notes.auditAnnotations["mutation.webhook.admission.k8s.io/\(position)"] = record.text()
     }
     let failedOpenKey = "failed-open.mutation.webhook.admission.k8s.io/\(position)"
-    guard let patch = try Self.handle(response, of: webhook, failedOpenKey: failedOpenKey, &notes),
-      var object = try patched(by: patch, of: webhook)
+    guard let patch = try Self.handleWebhookResponse(response, of: webhook, failedOpenKey: failedOpenKey, &notes),
+      var object = try patchedObject(by: patch, of: webhook)
     else { return false }
     try applyDefaults(&object)
     request.object = object
@@ -75,13 +75,13 @@ extension AdmissionChain {
   }
 
   /// Returns nil if the patch changes nothing.
-  private func patched(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
-    guard let version = try version(for: webhook.filter) else { return nil }
-    guard let original = try versioned(version).request.object else {
+  private func patchedObject(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
+    guard let version = try matchingVersion(for: webhook.filter) else { return nil }
+    guard let original = try requestInVersion(version).request.object else {
       guard patch != "[]", patch != "null" else { return nil }
       throw .denied(
         .internalError(
-          "admission webhook \(GoText.quoted(webhook.name)) attempted to modify the object, which "
+          "admission webhook \(GoStringFormatting.quoted(webhook.name)) attempted to modify the object, which "
             + "is not supported for this operation"))
     }
     let object: JSONObject
@@ -90,7 +90,7 @@ extension AdmissionChain {
     } catch {
       throw .denied(error)
     }
-    return object == original ? nil : try unversioned(object)
+    return object == original ? nil : try convertedToRequestVersion(object)
   }
 
   /// Evaluates the validating webhooks, which are called concurrently. If several deny the request,
@@ -99,7 +99,7 @@ extension AdmissionChain {
     var responses: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
     for webhook in view.admission.validating {
-      guard let call = try match(webhook).map({ webhook.call(about: $0) }) else { continue }
+      guard let call = try matchingRequest(webhook).map({ webhook.makeCall(about: $0) }) else { continue }
       if let response = server?.responses[call] {
         responses.append((webhook, response))
       } else {
@@ -111,7 +111,7 @@ extension AdmissionChain {
     for (index, (webhook, response)) in responses.enumerated() {
       let failedOpenKey = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
       do {
-        _ = try Self.handle(response, of: webhook, failedOpenKey: failedOpenKey, &notes)
+        _ = try Self.handleWebhookResponse(response, of: webhook, failedOpenKey: failedOpenKey, &notes)
       } catch {
         firstRejection = firstRejection ?? error
       }
@@ -120,26 +120,26 @@ extension AdmissionChain {
   }
 
   /// Returns the request in the webhook's version, or nil if the webhook does not match it.
-  private func match(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
-    guard let version = try version(for: webhook.filter) else { return nil }
-    let versioned = try versioned(version)
+  private func matchingRequest(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
+    guard let version = try matchingVersion(for: webhook.filter) else { return nil }
+    let versioned = try requestInVersion(version)
     if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.usesAuthorizer {
       do {
-        guard try webhook.conditions.areMet(by: inputs(versioned)) else { return nil }
+        guard try webhook.conditions.areMet(by: expressionInputs(versioned)) else { return nil }
       } catch {
         if webhook.failsOpen { return nil }
-        throw .denied(Denial(forbidding: request, error.text))
+        throw .denied(AdmissionDenial(forbidding: request, error.text))
       }
     }
     guard server != nil else {
-      throw .needsAPIServer(for: "admission webhook \(GoText.quoted(webhook.name))")
+      throw .needsAPIServer(for: "admission webhook \(GoStringFormatting.quoted(webhook.name))")
     }
     return versioned
   }
 
   /// Returns the patch of a response that allows the request. An ignored failure is recorded in the
   /// audit annotation `failedOpenKey`.
-  private static func handle(
+  private static func handleWebhookResponse(
     _ response: WebhookResponse, of webhook: Webhook, failedOpenKey: String,
     _ notes: inout AdmissionNotes
   ) throws(Rejection) -> Bytes? {
@@ -155,7 +155,7 @@ extension AdmissionChain {
       return nil
     case .failed(let reason):
       throw .denied(
-        .internalError("failed calling webhook \(GoText.quoted(webhook.name)): \(reason)"))
+        .internalError("failed calling webhook \(GoStringFormatting.quoted(webhook.name)): \(reason)"))
     }
   }
 }

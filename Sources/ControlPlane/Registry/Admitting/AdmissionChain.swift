@@ -15,7 +15,7 @@ import Schemas
 public struct AdmissionChain {
   var request: AdmissionRequest
   let view: ClusterView
-  let server: AdmissionContext.Server?
+  let server: AdmissionContext.ServerInputs?
   /// See `AdmissionContext.cachedKinds`.
   var cachedKinds: Set<Kind> = []
   /// The API version of the request's objects, which may differ from the client's.
@@ -23,7 +23,7 @@ public struct AdmissionChain {
 
   /// Returns nil if no webhook or policy can apply to the request.
   public init?(
-    _ request: AdmissionRequest, in view: ClusterView, server: AdmissionContext.Server?
+    _ request: AdmissionRequest, in view: ClusterView, server: AdmissionContext.ServerInputs?
   ) {
     guard !view.admission.isEmpty, !AdmissionRules.isConfiguration(request.resource) else {
       return nil
@@ -33,7 +33,7 @@ public struct AdmissionChain {
     self.server = server
     let apiVersion = (request.object ?? request.oldObject)?["apiVersion"]?.string
     objectVersion =
-      view.versions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
+      view.servedVersions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
   }
 
   /// Mutates and validates a request whose object is not stored as such, for example a Scale or an
@@ -41,13 +41,13 @@ public struct AdmissionChain {
   public mutating func admitDocument(
     notes: inout AdmissionNotes
   ) throws(Rejection) -> JSONObject? {
-    let object = try mutate(notes: &notes)
-    try validate(notes: &notes)
+    let object = try runMutatingAdmission(notes: &notes)
+    try runValidatingAdmission(notes: &notes)
     return object
   }
 
   /// Evaluates the policies, then the validating webhooks. A denial by a policy avoids the calls.
-  func validate(notes: inout AdmissionNotes) throws(Rejection) {
+  func runValidatingAdmission(notes: inout AdmissionNotes) throws(Rejection) {
     try evaluatePolicies(notes: &notes)
     try evaluateValidatingWebhooks(notes: &notes)
   }
@@ -56,8 +56,8 @@ public struct AdmissionChain {
 
   /// Returns the version in which a webhook or policy matches the request, or nil if it does not
   /// match.
-  func version(for filter: RequestFilter) throws(Rejection) -> Kind? {
-    guard let version = filter.version(for: request, among: view.versions(of: request.resource)),
+  func matchingVersion(for filter: RequestFilter) throws(Rejection) -> Kind? {
+    guard let version = filter.matchingVersion(for: request, among: view.servedVersions(of: request.resource)),
       filter.selectsObject(of: request)
     else { return nil }
     guard !filter.namespaceSelector.isEverything, let labels = try namespaceLabels() else {
@@ -82,7 +82,7 @@ public struct AdmissionChain {
 
   // MARK: - Versions
 
-  func versioned(_ version: Kind) throws(Rejection) -> VersionedRequest {
+  func requestInVersion(_ version: Kind) throws(Rejection) -> VersionedRequest {
     var result = request
     if request.documentKind == nil {
       if let object = request.object { result.object = try converted(object, to: version) }
@@ -92,14 +92,14 @@ public struct AdmissionChain {
   }
 
   /// Converts an object that a webhook has patched back to the version of the request's objects.
-  func unversioned(_ object: JSONObject) throws(Rejection) -> JSONObject {
+  func convertedToRequestVersion(_ object: JSONObject) throws(Rejection) -> JSONObject {
     request.documentKind == nil ? try converted(object, to: objectVersion) : object
   }
 
   /// Converts the object to another version of its kind. All conversions in admission happen here.
   func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
     guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
-      return KindVersion.served(object, as: version)
+      return KindVersionConverter.convertForServing(object, as: version)
     }
     guard let server else {
       throw .needsAPIServer(for: "the conversion webhook of \(version.plural).\(version.group)")
@@ -112,7 +112,7 @@ public struct AdmissionChain {
     }
   }
 
-  func inputs(_ versioned: VersionedRequest) -> ExpressionInputs {
+  func expressionInputs(_ versioned: VersionedRequest) -> ExpressionInputs {
     ExpressionInputs(versioned, namespace: namespace?.versionedJSON, authorizer: server?.authorizer)
   }
 }

@@ -6,7 +6,7 @@ import Schemas
 extension ClusterView {
   /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
   /// them.
-  func versions(of resource: Kind) -> [Kind] {
+  func servedVersions(of resource: Kind) -> [Kind] {
     types[resource]?.served.map(\.kind) ?? Self.builtInVersions[resource] ?? [resource]
   }
 
@@ -29,14 +29,14 @@ extension ClusterView {
 
 extension StoredObject {
   /// The object as a client reads it, with its resourceVersion.
-  public var versionedJSON: JSONObject { json.atVersion(of: self) }
+  public var versionedJSON: JSONObject { json.withResourceVersion(of: self) }
 }
 
 extension JSONObject {
   /// Returns the object with the resourceVersion of a stored one, or without any.
-  func atVersion(of stored: StoredObject?) -> JSONObject {
+  func withResourceVersion(of stored: StoredObject?) -> JSONObject {
     var object = self
-    object.edit("metadata") {
+    object.editMember("metadata") {
       $0["resourceVersion"] = stored.map { .string(String($0.modRevision)) }
     }
     return object

@@ -5,7 +5,7 @@ public import ReconcilerKit
 
 extension DelegatedStep {
   /// The result of an API server's admission of a step.
-  public enum Outcome: Hashable, Sendable {
+  public enum AdmissionOutcome: Hashable, Sendable {
     /// The writer passes this transaction as `Step.admitted`.
     case admitted(ObjectTransaction)
     /// An object that the step replaces has changed, so the writer must plan again.
@@ -14,23 +14,23 @@ extension DelegatedStep {
 
     /// Parses an API server's response. An error response contains a meta/v1 Status.
     public init(code: Int, body: Bytes) {
-      let unreadable = Outcome.rejected(
+      let unreadable = AdmissionOutcome.rejected(
         .failed("cannot parse the API server's admission response (status \(code))"))
       guard let json = try? JSONValue(parsing: body) else {
         self = unreadable
         return
       }
       if code != 200 {
-        self = json["kind"] == "Status" ? .rejected(.denied(Denial(status: json))) : unreadable
+        self = json["kind"] == "Status" ? .rejected(.denied(AdmissionDenial(status: json))) : unreadable
       } else if json["isOutdated"] == true {
         self = .outdated
       } else {
-        self = Self.transaction(json).map(Outcome.admitted) ?? unreadable
+        self = Self.parseTransaction(json).map(AdmissionOutcome.admitted) ?? unreadable
       }
     }
 
     /// Returns the body of a successful response. `transaction` is nil for an outdated step.
-    public static func body(of transaction: ObjectTransaction?) -> Bytes {
+    public static func responseBody(of transaction: ObjectTransaction?) -> Bytes {
       var json = JSONObject()
       guard let transaction else {
         json["isOutdated"] = true
@@ -63,27 +63,27 @@ extension DelegatedStep {
       }
     }
 
-    private static func transaction(_ json: JSONValue) -> ObjectTransaction? {
+    private static func parseTransaction(_ json: JSONValue) -> ObjectTransaction? {
       guard let compares = json["compares"]?.array, let writes = json["writes"]?.array else {
         return nil
       }
       var transaction = ObjectTransaction(
-        compares: compares.compactMap(compare), writes: writes.compactMap(write))
+        compares: compares.compactMap(parsePrecondition), writes: writes.compactMap(parseWrite))
       transaction.warnings = (json["warnings"]?.array ?? []).compactMap(\.string)
-      transaction.sharedUpdates = (json["sharedUpdates"]?.array ?? []).compactMap(sharedUpdate)
+      transaction.sharedUpdates = (json["sharedUpdates"]?.array ?? []).compactMap(parseSharedUpdate)
       let isComplete =
         transaction.compares.count == compares.count && transaction.writes.count == writes.count
       return isComplete ? transaction : nil
     }
 
-    private static func sharedUpdate(_ json: JSONValue) -> SharedUpdate? {
+    private static func parseSharedUpdate(_ json: JSONValue) -> SharedUpdate? {
       guard let key = StoreKey(Bytes(json["key"]?.string ?? "")), let old = json["old"]?.object,
         let new = json["new"]?.object
       else { return nil }
       return SharedUpdate(key: key, old: old, new: new)
     }
 
-    private static func compare(_ json: JSONValue) -> ObjectTransaction.Precondition? {
+    private static func parsePrecondition(_ json: JSONValue) -> ObjectTransaction.Precondition? {
       guard let key = json["key"]?.string else { return nil }
       if let revision = json["created"]?.int64 {
         return .init(key: Bytes(key), revision: .created(revision))
@@ -91,7 +91,7 @@ extension DelegatedStep {
       return json["modified"]?.int64.map { .init(key: Bytes(key), modRevision: $0) }
     }
 
-    private static func write(_ json: JSONValue) -> ObjectTransaction.Write? {
+    private static func parseWrite(_ json: JSONValue) -> ObjectTransaction.Write? {
       guard let key = StoreKey(Bytes(json["key"]?.string ?? "")) else { return nil }
       if let value = json["value"]?.string { return .put(key: key, value: Bytes(value)) }
       if let value = json["event"]?.string { return .putEvent(key: key, value: Bytes(value)) }

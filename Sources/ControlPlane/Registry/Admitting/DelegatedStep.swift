@@ -34,8 +34,8 @@ public struct DelegatedStep: Hashable, Sendable {
     body = json.bytes
   }
 
-  private static func json(of intent: Intent) -> JSONValue? {
-    func change(_ verb: String, _ old: StoredObject, _ value: JSONValue) -> JSONValue {
+  private static func json(of intent: WriteIntent) -> JSONValue? {
+    func changeJSON(_ verb: String, _ old: StoredObject, _ value: JSONValue) -> JSONValue {
       [
         "verb": .string(verb), "key": .string(old.key.bytes.text),
         "revision": .number(old.modRevision), "value": value,
@@ -49,18 +49,18 @@ public struct DelegatedStep: Hashable, Sendable {
       return [
         "verb": "create", "key": .string(StoreKey.object(key).bytes.text), "value": .object(object),
       ]
-    case .update(let old, let object): return change("update", old, .object(object))
-    case .updateStatus(let old, let object): return change("status", old, .object(object))
+    case .update(let old, let object): return changeJSON("update", old, .object(object))
+    case .updateStatus(let old, let object): return changeJSON("status", old, .object(object))
     case .updateSubresource(let old, let object, let subresource):
-      return change(subresource.rawValue, old, .object(object))
-    case .bind(let pod, let node): return change("bind", pod, .string(node))
+      return changeJSON(subresource.rawValue, old, .object(object))
+    case .bind(let pod, let node): return changeJSON("bind", pod, .string(node))
     case .delete(let old, let options):
       var json = options.json
       json["droppedFinalizer"] = options.finalizerToRemove.map(JSONValue.string)
       json["disruption"] = options.disruption.map {
         ["reason": .string($0.reason), "message": .string($0.message)]
       }
-      return change("delete", old, .object(json))
+      return changeJSON("delete", old, .object(json))
     case .put, .putMarker, .putRecord, .remove: return nil
     }
   }
@@ -68,18 +68,18 @@ public struct DelegatedStep: Hashable, Sendable {
 
 extension DelegatedStep {
   /// The step as parsed by an API server.
-  public struct Received {
+  public struct ReceivedStep {
     public let registry: ObjectRegistry
     public let manager: FieldManager?
     /// Nil if an object that the step replaces has changed since.
-    public let intents: [Intent]?
+    public let intents: [WriteIntent]?
 
     /// Throws `Rejection.badRequest` for a body that no writer of this version sends.
     public init(_ body: Bytes, in view: ClusterView) throws(Rejection) {
       let json: JSONValue
-      do { json = try JSONValue(parsing: body) } catch { throw Self.malformed("\(error)") }
+      do { json = try JSONValue(parsing: body) } catch { throw Self.malformedRequestError("\(error)") }
       guard let writer = json["writer"]?.string, let list = json["intents"]?.array else {
-        throw Self.malformed(
+        throw Self.malformedRequestError(
           json["writer"]?.string == nil
             ? "the \"writer\" field must be a string" : "the \"intents\" field must be a list")
       }
@@ -91,18 +91,18 @@ extension DelegatedStep {
           name: $0["name"]?.string ?? "", operation: $0["operation"] == "Apply" ? .apply : .update,
           apiVersion: $0["apiVersion"]?.string ?? "")
       }
-      let read = try list.map { json throws(Rejection) in try Self.intent(json, in: view) }
+      let read = try list.map { json throws(Rejection) in try Self.parseIntent(json, in: view) }
       let current = read.compactMap { $0 }
       guard Set(current.map(\.objectKind)).count == current.count else {
-        throw Self.malformed("the request must not change more than one object of the same kind")
+        throw Self.malformedRequestError("the request must not change more than one object of the same kind")
       }
       intents = current.count == read.count ? current : nil
     }
 
-    private static func intent(_ json: JSONValue, in view: ClusterView) throws(Rejection) -> Intent?
+    private static func parseIntent(_ json: JSONValue, in view: ClusterView) throws(Rejection) -> WriteIntent?
     {
       guard case .object(let key)? = StoreKey(Bytes(json["key"]?.string ?? "")) else {
-        throw malformed("the \"key\" field must be the storage key of an API object")
+        throw malformedRequestError("the \"key\" field must be the storage key of an API object")
       }
       let verb = json["verb"]?.string ?? ""
       let object = json["value"]?.object ?? JSONObject()
@@ -117,12 +117,12 @@ extension DelegatedStep {
       // The writer may have read a custom object in a version other than its storage version.
       let seen = view.types[key.kind]?.kinds.first { $0.version == json["version"]?.string }
       let old =
-        seen.map { stored.retyped(as: $0, $0.custom?.served(stored.json) ?? stored.json) }
-        ?? view.types.typed(stored)
+        seen.map { stored.retyped(as: $0, $0.custom?.servedForm(stored.json) ?? stored.json) }
+        ?? view.types.withVersionedKind(stored)
       switch (verb, old.objectKey?.kind ?? key.kind) {
       case ("update", _): return .update(from: old, to: object)
       case ("status", let kind) where kind.hasStatus: return .updateStatus(from: old, to: object)
-      case ("delete", _): return .delete(old, options(object))
+      case ("delete", _): return .delete(old, parseDeleteOptions(object))
       case ("finalize", .namespace): return .updateSubresource(from: old, to: object, .finalize)
       case ("approval", .certificateSigningRequest):
         return .updateSubresource(from: old, to: object, .approval)
@@ -132,22 +132,22 @@ extension DelegatedStep {
       case ("bind", .pod) where json["value"]?.string?.isEmpty == false:
         return .bind(pod: old, node: json["value"]?.string ?? "")
       default:
-        throw malformed("the verb \(GoText.quoted(verb)) is not supported for \(key.kind.plural)")
+        throw malformedRequestError("the verb \(GoStringFormatting.quoted(verb)) is not supported for \(key.kind.plural)")
       }
     }
 
-    private static func options(_ json: JSONObject) -> DeleteOptions {
+    private static func parseDeleteOptions(_ json: JSONObject) -> DeleteOptions {
       var options = DeleteOptions(
         gracePeriodSeconds: json["gracePeriodSeconds"]?.int64,
         propagation: json["propagationPolicy"]?.string.flatMap(DeleteOptions.Propagation.init))
       options.finalizerToRemove = json["droppedFinalizer"]?.string
       options.disruption = json["disruption"]?.object.map {
-        Disruption(reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
+        PodDisruptionReason(reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
       }
       return options
     }
 
-    private static func malformed(_ reason: String) -> Rejection {
+    private static func malformedRequestError(_ reason: String) -> Rejection {
       .badRequest("invalid admission request: \(reason)")
     }
   }

@@ -14,7 +14,7 @@ extension ObjectRegistry {
   /// unreadable Service can leak one: its allocations are a function of its spec
   /// (`ServiceAllocations`), and every Txn that changes a spec compares the Service and writes
   /// exactly the difference.
-  func allocate(
+  func allocateAddressesAndPorts(
     for key: ObjectKey, _ object: inout JSONObject, replacing old: JSONObject? = nil,
     in view: ClusterView, _ context: inout PlanContext, _ transaction: inout ObjectTransaction
   ) throws(Rejection) -> [ObjectTransaction.Write] {
@@ -22,15 +22,15 @@ extension ObjectRegistry {
     let before = old.map { CoreV1.Service($0).spec } ?? .empty
     let spec = CoreV1.Service(object).spec
     guard old == nil || spec != before else { return [] }
-    let ranges = serviceRanges.asPublished(in: view)
-    var families = ServiceFamilies(
+    let ranges = serviceRanges.includingServiceCIDRs(in: view)
+    var families = ServiceIPFamilyResolver(
       spec, replacing: before, configured: ranges.networks.map(\.family))
     let familyErrors = families.resolve()
     guard familyErrors.isEmpty else { throw .invalid(.service, name: key.name, familyErrors) }
     var allocation = ServiceAllocator(
       ranges: ranges, key: key, spec: families.spec, previous: ServiceAllocations(before),
       isNew: old == nil, view: view)
-    let errors = try allocation.fill(&context.random)
+    let errors = try allocation.allocateIntoSpec(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
     object[as: CoreV1.Service.self].spec = allocation.spec
     let allocations = ServiceAllocations(allocation.spec)
@@ -52,7 +52,7 @@ extension ObjectRegistry {
   }
 
   /// Frees a removed Service's addresses and node ports, and deletes its Endpoints.
-  func release(
+  func releaseAddressesAndPorts(
     _ object: JSONObject, at serviceKey: ObjectKey, into transaction: inout ObjectTransaction
   ) {
     guard serviceKey.kind == .service else { return }
@@ -114,10 +114,10 @@ struct ServiceAllocator {
   }
 
   /// Fills in the spec, and returns its validation errors. Throws if a range is exhausted.
-  mutating func fill(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
-    let errors = try addresses(&random)
+  mutating func allocateIntoSpec(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
+    let errors = try allocateAddresses(&random)
     guard errors.isEmpty else { return errors }
-    return try nodePorts(&random)
+    return try allocateNodePorts(&random)
   }
 
   // MARK: - Other Services
@@ -150,7 +150,7 @@ struct ServiceAllocator {
   // MARK: - Addresses
 
   /// Validates the requested addresses, and allocates one for each remaining family.
-  private mutating func addresses(
+  private mutating func allocateAddresses(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
     let read = ServiceSpecFields(spec.json)
@@ -158,12 +158,12 @@ struct ServiceAllocator {
     var addresses = spec.clusterIPs
     for (index, family) in spec.ipFamilies.enumerated() {
       // A Service may retain an address of a family that the cluster no longer has.
-      let networks = IPFamily(rawValue: family).map(ranges.networks(of:)) ?? []
+      let networks = IPFamily(rawValue: family).map(ranges.addressRanges(of:)) ?? []
       guard !networks.isEmpty else { continue }
       if index >= addresses.count {
         var free: String?
         for range in networks where free == nil {
-          free = ServiceRanges.freeAddress(in: range, isDefault: range == networks[0], &random) {
+          free = ServiceRanges.findFreeAddress(in: range, isDefault: range == networks[0], &random) {
             isAllocated(address: $0)
               || [ranges.apiServerAddress, ranges.nameServerAddress].contains($0)
           }
@@ -174,7 +174,7 @@ struct ServiceAllocator {
         addresses.append(free)
       } else if let reason = rejectionReason(of: addresses[index], in: networks) {
         let detail = "failed to allocate IP \(addresses[index]): \(reason)"
-        return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
+        return [.invalidSpec("clusterIPs", GoStringFormatting.formatList(addresses), detail)]
       }
     }
     (spec.clusterIP, spec.clusterIPs) = (addresses.first ?? "", addresses)
@@ -193,7 +193,7 @@ struct ServiceAllocator {
 
   // MARK: - Ports
 
-  private mutating func nodePorts(
+  private mutating func allocateNodePorts(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
     let read = ServiceSpecFields(spec.json)
@@ -221,7 +221,7 @@ struct ServiceAllocator {
         errors.append(.invalidSpec("ports[\(index)].nodePort", String(requested), reason))
       } else if read.needsNodePorts {
         var given = shared[number]
-        if given == nil { given = try freePort(&own, &random) }
+        if given == nil { given = try allocateFreePort(&own, &random) }
         if isNew { shared[number] = given }
         ports[index].nodePort = given ?? 0
       }
@@ -233,7 +233,7 @@ struct ServiceAllocator {
         errors.append(.invalidSpec("healthCheckNodePort", String(number), reason))
       }
     } else {
-      spec.healthCheckNodePort = try freePort(&own, &random)
+      spec.healthCheckNodePort = try allocateFreePort(&own, &random)
     }
     return errors
   }
@@ -247,10 +247,10 @@ struct ServiceAllocator {
     return isAllocated(port: port) ? "provided port is already allocated" : nil
   }
 
-  private func freePort(
+  private func allocateFreePort(
     _ own: inout Set<Int64>, _ random: inout PRNG
   ) throws(Rejection) -> Int64 {
-    let port = ranges.freePort(&random) { own.contains($0) || isAllocated(port: $0) }
+    let port = ranges.findFreePort(&random) { own.contains($0) || isAllocated(port: $0) }
     guard let port else {
       throw .failed("Internal error occurred: failed to allocate a nodePort: range is full")
     }

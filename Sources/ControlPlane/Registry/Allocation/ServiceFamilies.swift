@@ -8,7 +8,7 @@ import Objects
 ///
 /// Only the policy switches a Service between single-stack and dual-stack, so that a client that
 /// ignores the second address cannot release it by accident. The spec has passed validation.
-struct ServiceFamilies {
+struct ServiceIPFamilyResolver {
   private(set) var spec: CoreV1.ServiceSpec
   /// The previous spec. Empty for a new Service.
   private let before: CoreV1.ServiceSpec
@@ -49,7 +49,7 @@ struct ServiceFamilies {
     }
     if isSingle { dropSecondFamily() }
     var errors = policyConflicts
-    errors += inferFromAddresses()
+    errors += inferFamiliesFromAddresses()
     if errors.isEmpty, !allowsAnyFamily { errors = unconfiguredFamilyErrors }
     guard errors.isEmpty else { return errors }
     let requested = spec.ipFamilies
@@ -85,12 +85,12 @@ struct ServiceFamilies {
   }
 
   /// Sets the families from the addresses that the user has chosen.
-  private mutating func inferFromAddresses() -> [FieldError] {
+  private mutating func inferFamiliesFromAddresses() -> [FieldError] {
     for (index, text) in spec.clusterIPs.enumerated().dropFirst(spec.ipFamilies.count) {
       guard let family = IPAddress(literal: text)?.family.rawValue else { continue }
       guard configured.contains(family) else {
         let detail = "\(family) is not configured on this cluster"
-        return [.invalidSpec("clusterIPs[\(index)]", GoText.list(spec.clusterIPs), detail)]
+        return [.invalidSpec("clusterIPs[\(index)]", GoStringFormatting.formatList(spec.clusterIPs), detail)]
       }
       spec.ipFamilies.append(family)
     }
@@ -105,12 +105,12 @@ struct ServiceFamilies {
     for (index, family) in spec.ipFamilies.enumerated() where !configured.contains(family) {
       errors.append(
         .invalidSpec(
-          "ipFamilies[\(index)]", GoText.quoted(family), "not configured on this cluster"))
+          "ipFamilies[\(index)]", GoStringFormatting.quoted(family), "not configured on this cluster"))
     }
     return errors
   }
 
   private func policyError(_ detail: String) -> FieldError {
-    .invalidSpec("ipFamilyPolicy", GoText.quoted(policy ?? ""), detail)
+    .invalidSpec("ipFamilyPolicy", GoStringFormatting.quoted(policy ?? ""), detail)
   }
 }

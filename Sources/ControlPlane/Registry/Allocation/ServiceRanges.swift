@@ -43,22 +43,22 @@ public struct ServiceRanges: Equatable, Sendable {
   public var nameServerAddress: String { ipv4.first.advanced(by: 10).description }
 
   /// Returns the ranges that addresses of a family come from, in the order in which they are used.
-  func networks(of family: IPFamily) -> [IPRange] {
+  func addressRanges(of family: IPFamily) -> [IPRange] {
     networks.first(of: family).map { [$0] + added.filter { $0.family == family } } ?? []
   }
 
   /// Returns these ranges with those of the cluster's ServiceCIDRs.
-  public func asPublished(in view: ClusterView) -> ServiceRanges {
+  public func includingServiceCIDRs(in view: ClusterView) -> ServiceRanges {
     let listed = view[Self.published].map { NetworkingV1.ServiceCIDR($0).spec.cidrs } ?? []
     var ranges = self
     ranges.ipv6 = listed.compactMap { IPRange($0) }.first(of: .v6)
-    ranges.added = Self.added(in: view, includingDeleted: false)
+    ranges.added = Self.additionalRanges(in: view, includingDeleted: false)
     return ranges
   }
 
   /// Returns the ranges of the additional ServiceCIDRs that are ready, and optionally of those
   /// whose deletion waits for Services.
-  public static func added(in view: ClusterView, includingDeleted: Bool) -> [IPRange] {
+  public static func additionalRanges(in view: ClusterView, includingDeleted: Bool) -> [IPRange] {
     view.objects(.serviceCIDR).flatMap { object -> [String] in
       let cidr = NetworkingV1.ServiceCIDR(object)
       let isReady = cidr.status.conditions.isTrue("Ready")
@@ -73,32 +73,32 @@ public struct ServiceRanges: Equatable, Sendable {
   /// Returns a free address, or nil if the range is full. The first part of the range is meant for
   /// static assignment, and is used last (KEP-3070). The first and the tenth address of the default
   /// range are never returned.
-  static func freeAddress(
+  static func findFreeAddress(
     in range: IPRange, isDefault: Bool = true, _ random: inout PRNG, isAllocated: (String) -> Bool
   ) -> String? {
-    func text(_ index: Int) -> String { range.first.advanced(by: UInt128(index + 1)).description }
+    func addressText(_ index: Int) -> String { range.first.advanced(by: UInt128(index + 1)).description }
     let count = Int(min(range.serviceAddressCount, allocatableAddressesMax))
     let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
-    return freeIndex(count, reserved: offset, &random) {
-      !(isDefault && ($0 == 0 || $0 == 9)) && !isAllocated(text($0))
-    }.map(text)
+    return findFreeIndex(count, reserved: offset, &random) {
+      !(isDefault && ($0 == 0 || $0 == 9)) && !isAllocated(addressText($0))
+    }.map(addressText)
   }
 
   /// Returns a free port, selected in the same way (KEP-3668).
-  func freePort(_ random: inout PRNG, isAllocated: (Int64) -> Bool) -> Int64? {
+  func findFreePort(_ random: inout PRNG, isAllocated: (Int64) -> Bool) -> Int64? {
     let offset = nodePorts.count < 16 ? 0 : min(max(16, nodePorts.count / 32), 128)
     let first = nodePorts.lowerBound
-    return Self.freeIndex(nodePorts.count, reserved: offset, &random) {
+    return Self.findFreeIndex(nodePorts.count, reserved: offset, &random) {
       !isAllocated(first + Int64($0))
     }.map { first + Int64($0) }
   }
 
   /// Scans from a random index, so that a nearly full range costs one pass.
-  private static func freeIndex(
+  private static func findFreeIndex(
     _ count: Int, reserved: Int, _ random: inout PRNG, where isFree: (Int) -> Bool
   ) -> Int? {
     for band in [reserved..<count, 0..<reserved] where !band.isEmpty {
-      let start = random.below(band.count)
+      let start = random.randomBelow(band.count)
       for step in 0..<band.count {
         let index = band.lowerBound + (start + step) % band.count
         if isFree(index) { return index }

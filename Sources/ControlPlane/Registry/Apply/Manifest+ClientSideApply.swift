@@ -7,26 +7,26 @@ import Schemas
 extension Manifest {
   /// The object to create, with the last applied manifest in its annotation.
   public var newObject: JSONObject {
-    var object = LastApplied.annotated(json)
+    var object = LastAppliedAnnotation.annotated(json)
     // A resourceVersion in the file does not apply to a new object.
-    object.edit("metadata") { $0["resourceVersion"] = nil }
+    object.editMember("metadata") { $0["resourceVersion"] = nil }
     return object
   }
 
   /// Returns the patch for the current object in the manifest's version: a merge patch for a custom
   /// kind, and otherwise a strategic merge patch.
-  public func patch(for current: JSONObject) -> JSONObject {
-    let (type, written) = (Schema.kubernetes.type(of: served), LastApplied.annotated(json))
+  public func makePatch(for current: JSONObject) -> JSONObject {
+    let (type, written) = (Schema.kubernetes.type(of: served), LastAppliedAnnotation.annotated(json))
     // Nulls are preserved, because a null deletes the existing field.
     let desired =
-      type.map { written.keepingNulls(in: $0.decoded(written, dropsNullEntries: true)) } ?? written
-    return ThreeWayMerge.patch(
-      original: LastApplied.manifest(of: current), modified: desired, current: current, type: type)
+      type.map { written.copyingNullFields(in: $0.roundTripped(written, dropsNullEntries: true)) } ?? written
+    return ThreeWayMerge.makePatch(
+      original: LastAppliedAnnotation.manifest(of: current), modified: desired, current: current, type: type)
   }
 
   /// Returns the warnings that kubectl would print.
   public func warnings(beforePatching current: JSONObject) -> [String] {
-    let annotation = LastApplied.annotation
+    let annotation = LastAppliedAnnotation.annotation
     guard current["metadata"]?["annotations"]?[annotation] == nil else { return [] }
     return [
       "resource \(kind.plural)/\(name) is missing the \(annotation) "
@@ -39,12 +39,12 @@ extension Manifest {
 
 extension JSONObject {
   /// Returns `other` plus the fields that are null in this object and absent in `other`.
-  fileprivate func keepingNulls(in other: JSONObject) -> JSONObject {
+  fileprivate func copyingNullFields(in other: JSONObject) -> JSONObject {
     var result = other
     for member in members {
       switch (member.value, other[member.name]) {
       case (.null, nil): result[member.name] = .null
-      case (let value, let otherValue?): result[member.name] = value.keepingNulls(in: otherValue)
+      case (let value, let otherValue?): result[member.name] = value.copyingNullFields(in: otherValue)
       case (_, nil): continue
       }
     }
@@ -53,12 +53,12 @@ extension JSONObject {
 }
 
 extension JSONValue {
-  fileprivate func keepingNulls(in other: JSONValue) -> JSONValue {
+  fileprivate func copyingNullFields(in other: JSONValue) -> JSONValue {
     switch (self, other) {
     case (.object(let object), .object(let otherValue)):
-      .object(object.keepingNulls(in: otherValue))
+      .object(object.copyingNullFields(in: otherValue))
     case (.array(let elements), .array(let otherValue)):
-      .array(zip(elements, otherValue).map { $0.keepingNulls(in: $1) })
+      .array(zip(elements, otherValue).map { $0.copyingNullFields(in: $1) })
     default: other
     }
   }

@@ -14,17 +14,17 @@ public struct Manifest: Sendable {
   public let name: String
   /// The object as written, with its namespace set, in the served version.
   public let json: JSONObject
-  public let source: Source
+  public let source: SourceText
 
   /// The text that an object was read from.
-  public struct Source: Sendable {
+  public struct SourceText: Sendable {
     /// The file name as the user gave it. `-` is the standard input.
     public let file: String
     public let positions: FieldPositions
     let text: ManifestText
 
-    func element(_ index: Int, of name: String) -> Source {
-      Source(file: file, positions: positions.element(index, of: name), text: text)
+    func elementSource(_ index: Int, of name: String) -> SourceText {
+      SourceText(file: file, positions: positions.rootedAtElement(index, of: name), text: text)
     }
   }
 
@@ -47,13 +47,13 @@ public struct ManifestProblem: Error, Equatable, Sendable {
     self.text = text
   }
 
-  init(_ source: Manifest.Source, path: String = "", _ text: String) {
+  init(_ source: Manifest.SourceText, path: String = "", _ text: String) {
     self.init(
       file: source.file, position: source.positions.position(of: path), path: path, text: text)
   }
 
   /// Returns the problem with a root cause prepended, if there is one.
-  func because(of cause: ManifestText.Cause?) -> ManifestProblem {
+  func withRootCause(of cause: ManifestText.RootCause?) -> ManifestProblem {
     guard let cause else { return self }
     let consequence = path.isEmpty ? text : "\(path): \(text)"
     return ManifestProblem(
@@ -69,10 +69,10 @@ extension ManifestProblem: CustomStringConvertible {
   }
 }
 
-extension Manifest.Source {
+extension Manifest.SourceText {
   /// Returns the root cause of an invalid value, if its source text shows one.
-  func cause(ofBadValueAt path: String, isName: Bool = false) -> ManifestText.Cause? {
-    guard !path.isEmpty, let value = positions.value(of: path) else { return nil }
+  func cause(ofBadValueAt path: String, isName: Bool = false) -> ManifestText.RootCause? {
+    guard !path.isEmpty, let value = positions.valueLocation(of: path) else { return nil }
     return text.cause(ofBadValueAt: value.start, lastLine: value.lastLine, isName: isName)
   }
 }
@@ -103,9 +103,9 @@ extension Rejection {
         let cause = manifest.source.cause(ofBadValueAt: error.path, isName: true)
       else { return problem }
       // A map may have other entries, so the cause must also appear in the rejected value.
-      let quoted = GoText.quoted(cause.found).dropFirst().dropLast()
+      let quoted = GoStringFormatting.quoted(cause.found).dropFirst().dropLast()
       return value.contains(cause.found) || value.contains(quoted)
-        ? problem.because(of: cause) : problem
+        ? problem.withRootCause(of: cause) : problem
     }
   }
 }

@@ -5,13 +5,13 @@ public import ReconcilerKit
 public import Schemas
 
 /// Support for manifests of custom kinds, whose CRDs may be among the same manifests.
-extension ManifestApply {
+extension ManifestApplyPlanner {
   /// Returns the API types after the CRDs among these manifests are applied to the view. Rejected
   /// CRDs are omitted.
-  public func types(
+  public func apiTypes(
     after manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> APITypes {
-    forecast(manifests.filter { $0.kind == .customResourceDefinition }, in: view, context).view
+    simulateApply(manifests.filter { $0.kind == .customResourceDefinition }, in: view, context).view
       .types
   }
 
@@ -26,7 +26,7 @@ extension ManifestApply {
     return CRDLifecycle.statusTransaction(of: name, in: view, ObjectRegistry(writer: ""), &context)
   }
 
-  static func establish(
+  static func establishCRD(
     _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
   ) {
     guard let transaction = establishTransaction(of: name, in: view, context) else { return }
@@ -39,7 +39,7 @@ extension ManifestApply {
 
   /// Returns the manifest with its kind as the view now defines it, and the existing object in the
   /// manifest's version.
-  static func resolved(
+  static func resolveKindAndExistingObject(
     _ manifest: Manifest, in view: ClusterView
   ) throws(ManifestFailure) -> (Manifest, StoredObject?) {
     let stored = view[manifest.key]
@@ -62,6 +62,6 @@ extension ManifestApply {
     let resolved = Manifest(
       kind: kind, served: kind, namespace: manifest.namespace, name: manifest.name,
       json: manifest.json, source: manifest.source)
-    return (resolved, stored.map { $0.retyped(as: kind, custom.served($0.json)) })
+    return (resolved, stored.map { $0.retyped(as: kind, custom.servedForm($0.json)) })
   }
 }

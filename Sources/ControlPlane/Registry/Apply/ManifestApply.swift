@@ -9,7 +9,7 @@ public import Schemas
 /// Client-side apply stores the last applied manifest with the object, so that fields removed from
 /// the manifest are deleted and fields set by others are preserved. Server-side apply tracks field
 /// ownership instead.
-public struct ManifestApply: Sendable {
+public struct ManifestApplyPlanner: Sendable {
   public let registry: ObjectRegistry
   public let mode: Mode
   public let fieldManager: String
@@ -33,8 +33,8 @@ public struct ManifestApply: Sendable {
   }
 
   /// The write that applies one manifest.
-  public struct Change {
-    public let intent: Intent
+  public struct ManifestWrite {
+    public let intent: WriteIntent
     /// Has no writes if nothing changes.
     public let transaction: ObjectTransaction
     public let outcome: Outcome
@@ -43,7 +43,7 @@ public struct ManifestApply: Sendable {
   }
 
   /// The annotation with the last applied manifest.
-  public static let annotation = LastApplied.annotation
+  public static let annotation = LastAppliedAnnotation.annotation
 
   /// The namespaces that kube-apiserver creates in every cluster.
   public static let systemNamespaces = ["default", "kube-node-lease", "kube-public", "kube-system"]
@@ -56,7 +56,7 @@ public struct ManifestApply: Sendable {
   }
 
   /// Returns the distinct keys that must be read before these manifests can be applied.
-  public static func keys(of manifests: [Manifest]) -> [ObjectKey] {
+  public static func keysToRead(of manifests: [Manifest]) -> [ObjectKey] {
     var keys: [ObjectKey] = []
     var seen: Set<ObjectKey> = []
     for manifest in manifests {
@@ -73,7 +73,7 @@ public struct ManifestApply: Sendable {
   }
 
   /// Returns the distinct key prefixes that admission reads in addition to those keys.
-  public func admissionPrefixes(of manifests: [Manifest]) -> [Bytes] {
+  public func admissionKeyPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
     for collection in registry.admissionCollections + Self.additionalCollections(manifests) {
@@ -88,9 +88,9 @@ public struct ManifestApply: Sendable {
 
   /// Returns the collections that are needed only for kinds that users create and reconcilers do
   /// not.
-  private static func additionalCollections(_ manifests: [Manifest]) -> [Collection] {
+  private static func additionalCollections(_ manifests: [Manifest]) -> [KeyCollection] {
     let kinds = Set(manifests.map(\.kind))
-    var collections: [Collection] = []
+    var collections: [KeyCollection] = []
     if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
     if let ingresses = Kind.stored(plural: "ingresses"), kinds.contains(ingresses),
       let classes = Kind.stored(plural: "ingressclasses")
@@ -102,8 +102,8 @@ public struct ManifestApply: Sendable {
 
   /// Returns the default service account if a Pod needs it and its controller has not created it
   /// yet.
-  public func missingAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
-    registry.awaitedAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
+  public func missingServiceAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
+    registry.missingServiceAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
   }
 
   /// Returns the system namespaces that these manifests need and the view lacks.
@@ -118,17 +118,17 @@ public struct ManifestApply: Sendable {
     }
   }
 
-  public static func namespaceStep(_ name: String) -> Step {
+  public static func createNamespaceStep(_ name: String) -> Step {
     Step([
       .create(.namespace, JSONObject([.init(name: "metadata", value: ["name": .string(name)])]))
     ])
   }
 
   /// Computes the change that applies one manifest to the view.
-  public func change(
+  public func computeWrite(
     for manifest: Manifest, in view: ClusterView, context: inout PlanContext
-  ) throws(ManifestFailure) -> Change {
-    let (manifest, current) = try Self.resolved(manifest, in: view)
+  ) throws(ManifestFailure) -> ManifestWrite {
+    let (manifest, current) = try Self.resolveKindAndExistingObject(manifest, in: view)
     let manager = FieldManager(
       name: fieldManager, operation: mode == .clientSide ? .update : .apply,
       apiVersion: manifest.served.apiVersion)
@@ -137,12 +137,12 @@ public struct ManifestApply: Sendable {
     defer { context.manager = previousManager }
     let desired: JSONObject
     switch mode {
-    case .clientSide: desired = try Self.merged(manifest, into: current?.json)
+    case .clientSide: desired = try Self.clientSideMerged(manifest, into: current?.json)
     case .serverSide(let force):
-      desired = try Self.applied(
+      desired = try Self.serverSideApplied(
         manifest, to: current?.json, by: manager, force: force, at: context.now)
     }
-    let intent: Intent =
+    let intent: WriteIntent =
       current.map { .update(from: $0, to: desired) } ?? .create(manifest.kind, desired)
     let transaction: ObjectTransaction
     var delegated: DelegatedStep?
@@ -151,19 +151,19 @@ public struct ManifestApply: Sendable {
     } catch {
       guard case .needsAPIServer = error else { throw .rejected(error) }
       delegated = DelegatedStep(Step([intent]), of: registry, manager: manager)
-      transaction = forecast(of: intent, in: view, context: &context)
+      transaction = predictTransaction(of: intent, in: view, context: &context)
     }
     let outcome: Outcome =
       mode != .clientSide
       ? .appliedByServer
       : current == nil ? .created : transaction.writes.isEmpty ? .unchanged : .configured
-    return Change(intent: intent, transaction: transaction, outcome: outcome, delegated: delegated)
+    return ManifestWrite(intent: intent, transaction: transaction, outcome: outcome, delegated: delegated)
   }
 
   /// Returns the Txn without webhooks and policies, so that later manifests can be checked against
   /// it. An invalid object is not rejected here, because a webhook may fix it.
-  private func forecast(
-    of intent: Intent, in view: ClusterView, context: inout PlanContext
+  private func predictTransaction(
+    of intent: WriteIntent, in view: ClusterView, context: inout PlanContext
   ) -> ObjectTransaction {
     context.admission.isExempt = true
     defer { context.admission.isExempt = false }
@@ -172,14 +172,14 @@ public struct ManifestApply: Sendable {
   }
 
   /// Returns the problems of applying these manifests in order to the view. Nothing is written.
-  public func problems(
+  public func predictProblems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> [ManifestProblem] {
-    forecast(manifests, in: view, context).problems
+    simulateApply(manifests, in: view, context).problems
   }
 
   /// Returns the view after applying the manifests, and the problems of those that failed.
-  func forecast(
+  func simulateApply(
     _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
   ) -> (view: ClusterView, problems: [ManifestProblem]) {
     var problems: [ManifestProblem] = []
@@ -188,14 +188,14 @@ public struct ManifestApply: Sendable {
     // Higher than every revision in the view, like the store's next revisions.
     var revision = Int64.max / 2
     for manifest in manifests {
-      if let account = missingAccount(of: manifest, in: view) {
+      if let account = missingServiceAccount(of: manifest, in: view) {
         // The account is created automatically, and the writer of the Pod waits for it.
         revision += 1
-        _ = view.put(Self.account(account, at: revision))
+        _ = view.put(Self.makeServiceAccount(account, at: revision))
       }
       let transaction: ObjectTransaction
       do throws(ManifestFailure) {
-        transaction = try change(for: manifest, in: view, context: &context).transaction
+        transaction = try computeWrite(for: manifest, in: view, context: &context).transaction
       } catch {
         problems += error.problems(of: manifest)
         continue
@@ -208,13 +208,13 @@ public struct ManifestApply: Sendable {
       }
       if manifest.kind == .customResourceDefinition {
         revision += 1
-        Self.establish(manifest.name, in: &view, at: revision, context)
+        Self.establishCRD(manifest.name, in: &view, at: revision, context)
       }
     }
     return (view, problems)
   }
 
-  private static func account(_ key: ObjectKey, at revision: Int64) -> StoredObject {
+  private static func makeServiceAccount(_ key: ObjectKey, at revision: Int64) -> StoredObject {
     let json: JSONValue = [
       "apiVersion": "v1", "kind": "ServiceAccount",
       "metadata": ["name": .string(key.name), "namespace": .string(key.namespace)],
@@ -226,37 +226,37 @@ public struct ManifestApply: Sendable {
 
   // MARK: - Merging
 
-  private static func applied(
+  private static func serverSideApplied(
     _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, force: Bool,
     at now: WallTime
   ) throws(ManifestFailure) -> JSONObject {
     do throws(ApplyFailure) {
       var json = manifest.json
-      if current == nil { json.edit("metadata") { $0["resourceVersion"] = nil } }
+      if current == nil { json.editMember("metadata") { $0["resourceVersion"] = nil } }
       return try ManagedFields.apply(
-        KindVersion.stored(json, of: manifest.kind),
-        to: current.map { ManagedFields.upgraded($0, to: manager) }, of: manifest.kind,
+        KindVersionConverter.convertForStorage(json, of: manifest.kind),
+        to: current.map { ManagedFields.upgradedToServerSideApply($0, to: manager) }, of: manifest.kind,
         by: manager, force: force, at: now)
     } catch {
       throw .notApplied(error)
     }
   }
 
-  private static func merged(
+  private static func clientSideMerged(
     _ manifest: Manifest, into current: JSONObject?
   ) throws(ManifestFailure) -> JSONObject {
     let type = Schema.kubernetes.type(of: manifest.served)
     guard let current else {
       let desired = manifest.newObject
-      return KindVersion.stored(
-        type?.decoded(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
+      return KindVersionConverter.convertForStorage(
+        type?.roundTripped(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
     }
-    let shown = KindVersion.served(current, as: manifest.served)
-    let patch = manifest.patch(for: shown)
+    let shown = KindVersionConverter.convertForServing(current, as: manifest.served)
+    let patch = manifest.makePatch(for: shown)
     do throws(StrategicMergeError) {
       let merged = try StrategicMerge.apply(patch, to: shown, type: type)
-      return KindVersion.stored(
-        type?.decoded(merged, dropsNullEntries: true) ?? merged, of: manifest.kind)
+      return KindVersionConverter.convertForStorage(
+        type?.roundTripped(merged, dropsNullEntries: true) ?? merged, of: manifest.kind)
     } catch {
       throw .rejected(.badRequest("\(error)"))
     }

@@ -32,9 +32,9 @@ enum ManifestOrder {
   static func rank(of kind: Kind) -> Int { ranks[kind.directory] ?? 0 }
 }
 
-extension ManifestApply {
+extension ManifestApplyPlanner {
   /// Returns the manifests in apply order. The sort is stable.
-  public static func ordered(_ manifests: [Manifest]) -> [Manifest] {
+  public static func sortedInApplyOrder(_ manifests: [Manifest]) -> [Manifest] {
     manifests.enumerated()
       .map { (rank: ManifestOrder.rank(of: $0.element.kind), place: $0.offset, $0.element) }
       .sorted { ($0.rank, $0.place) < ($1.rank, $1.place) }

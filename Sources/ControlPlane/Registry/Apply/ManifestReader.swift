@@ -29,16 +29,16 @@ public struct ManifestReader: Sendable {
   }
 
   /// `file` is the name to show in problems.
-  public mutating func read(_ text: Bytes, file: String) {
+  public mutating func readManifests(_ text: Bytes, file: String) {
     var text = text
     let documents: [YAMLDocument]
     do throws(YAMLError) {
-      text = try Self.terminated(YAMLEncoding.utf8(text))
+      text = try Self.addingFinalNewline(YAMLEncoding.convertToUTF8(text))
       documents = try YAMLDocument.documents(in: text, options: yamlOptions)
     } catch {
       let problem = ManifestProblem(file: file, position: error.position, text: error.reason.text)
       problems.append(
-        problem.because(of: ManifestText(text).cause(ofSyntaxErrorAt: error.position)))
+        problem.withRootCause(of: ManifestText(text).cause(ofSyntaxErrorAt: error.position)))
       return
     }
     let lines = ManifestText(text)
@@ -49,25 +49,25 @@ public struct ManifestReader: Sendable {
           text: "duplicate key \"\(key.name)\", first defined on line \(key.first.line); "
             + "the last value is used")
       }
-      read(
-        document.value, Manifest.Source(file: file, positions: document.positions, text: lines))
+      readDocument(
+        document.value, Manifest.SourceText(file: file, positions: document.positions, text: lines))
     }
   }
 
   /// Adds a final line break, as kubectl does. It affects a `|` block at the end of the file.
-  private static func terminated(_ text: Bytes) -> Bytes {
+  private static func addingFinalNewline(_ text: Bytes) -> Bytes {
     text.array.last == 0x0A || text.isEmpty ? text : Bytes(text.array + [0x0A])
   }
 
-  private mutating func read(_ value: JSONValue, _ source: Manifest.Source) {
+  private mutating func readDocument(_ value: JSONValue, _ source: Manifest.SourceText) {
     guard case .object(let object) = value else {
       problems.append(
         ManifestProblem(source, "expected an object with apiVersion and kind, found \(value.type)")
-          .because(of: source.text.cause(ofSyntaxErrorAt: source.positions.position(of: ""))))
+          .withRootCause(of: source.text.cause(ofSyntaxErrorAt: source.positions.position(of: ""))))
       return
     }
-    guard let kind = text("kind", of: value, source) else { return }
-    guard let apiVersion = text("apiVersion", of: value, source) else { return }
+    guard let kind = requireStringField("kind", of: value, source) else { return }
+    guard let apiVersion = requireStringField("apiVersion", of: value, source) else { return }
     if kind == "List" || kind.hasSuffix("List"), value["items"] != nil {
       return readList(value, source)
     }
@@ -79,18 +79,18 @@ public struct ManifestReader: Sendable {
     addManifest(object, storedKind, served: resource.kind, source)
   }
 
-  private mutating func readList(_ list: JSONValue, _ source: Manifest.Source) {
+  private mutating func readList(_ list: JSONValue, _ source: Manifest.SourceText) {
     // `items:` without a value is an empty list.
     if list["items"]?.isNull == true { return }
     guard let items = list["items"]?.array else {
       problems.append(ManifestProblem(source, path: "items", "expected a sequence of objects"))
       return
     }
-    for (index, item) in items.enumerated() { read(item, source.element(index, of: "items")) }
+    for (index, item) in items.enumerated() { readDocument(item, source.elementSource(index, of: "items")) }
   }
 
-  private mutating func text(
-    _ name: String, of value: JSONValue, _ source: Manifest.Source
+  private mutating func requireStringField(
+    _ name: String, of value: JSONValue, _ source: Manifest.SourceText
   ) -> String? {
     if let text = value[name]?.string, !text.isEmpty { return text }
     let found = value[name].map { ", found \($0.type)" } ?? ""
@@ -103,12 +103,12 @@ public struct ManifestReader: Sendable {
       ManifestProblem(
         source, path: value[name] == nil ? "" : name,
         "\(name) is not set: expected a string such as \(example)\(found)"
-      ).because(of: cause))
+      ).withRootCause(of: cause))
     return nil
   }
 
   private mutating func recordUnknownKind(
-    _ apiVersion: String, _ kind: String, _ source: Manifest.Source
+    _ apiVersion: String, _ kind: String, _ source: Manifest.SourceText
   ) {
     if let index = unknownKinds.firstIndex(where: {
       $0.apiVersion == apiVersion && $0.name == kind
@@ -123,28 +123,28 @@ public struct ManifestReader: Sendable {
   /// Checks the object strictly against its schema, because an unknown field is usually a typo. The
   /// registry checks required fields and enum values.
   private mutating func matchesSchema(
-    _ object: JSONObject, _ kind: Kind, _ source: Manifest.Source
+    _ object: JSONObject, _ kind: Kind, _ source: Manifest.SourceText
   ) -> Bool {
     if let custom = kind.custom { return matchesSchema(object, custom, source) }
     guard let type = Schema.kubernetes.type(of: kind) else {
       preconditionFailure("the schema has no \(kind.name)")
     }
     let before = problems.count
-    for problem in SchemaCheck.problems(in: object, type: type, requiresFields: false) {
+    for problem in SchemaValidator.problems(in: object, type: type, requiresFields: false) {
       let position = source.positions.position(of: problem.path)
       switch problem.reason {
       case .unknownField(let path):
         problems.append(
           ManifestProblem(
             file: source.file, position: position, text: "unknown field \"\(path)\""
-          ).because(of: source.text.cause(ofUnknownKeyAt: position)))
+          ).withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
       case .wrongType, .malformed:
         problems.append(
           ManifestProblem(
             source, path: problem.path,
             "expected \(problem.expected), found \(problem.found)"
-              + Self.advice(on: problem, source)
-          ).because(of: source.cause(ofBadValueAt: problem.path)))
+              + Self.quotingAdvice(on: problem, source)
+          ).withRootCause(of: source.cause(ofBadValueAt: problem.path)))
       case .missing, .unsupported: break
       }
     }
@@ -152,15 +152,15 @@ public struct ManifestReader: Sendable {
   }
 
   private mutating func matchesSchema(
-    _ object: JSONObject, _ custom: CustomVersion, _ source: Manifest.Source
+    _ object: JSONObject, _ custom: CustomKindVersion, _ source: Manifest.SourceText
   ) -> Bool {
     let before = problems.count
-    do throws(UndecodableMetadata) {
+    do throws(UndecodableMetadataError) {
       for path in try custom.version.schema.pruned(object).unknownFields {
         let position = source.positions.position(of: path)
         problems.append(
           ManifestProblem(file: source.file, position: position, text: "unknown field \"\(path)\"")
-            .because(of: source.text.cause(ofUnknownKeyAt: position)))
+            .withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
       }
     } catch {
       problems.append(ManifestProblem(source, path: "metadata", error.text))
@@ -169,11 +169,11 @@ public struct ManifestReader: Sendable {
   }
 
   /// Suggests adding or removing quotes: unquoted `on` and `8080` are not strings in YAML.
-  private static func advice(on problem: SchemaProblem, _ source: Manifest.Source) -> String {
+  private static func quotingAdvice(on problem: SchemaProblem, _ source: Manifest.SourceText) -> String {
     guard case .wrongType(let expected, let found, _, _) = problem.reason,
-      let value = source.positions.value(of: problem.path)
+      let value = source.positions.valueLocation(of: problem.path)
     else { return "" }
-    let word = source.text.word(at: value.start)
+    let word = source.text.token(at: value.start)
     if expected == "a string", found.hasPrefix("bool") || found.hasPrefix("number") {
       let meaning = found.hasPrefix("bool") && word != "true" && word != "false"
       return "; put it in quotes, \"\(word)\""
@@ -190,7 +190,7 @@ public struct ManifestReader: Sendable {
   // MARK: - Names
 
   private mutating func addManifest(
-    _ object: JSONObject, _ kind: Kind, served: Kind, _ source: Manifest.Source
+    _ object: JSONObject, _ kind: Kind, served: Kind, _ source: Manifest.SourceText
   ) {
     let meta = object["metadata"]
     guard let name = meta?["name"]?.string, !name.isEmpty else {
@@ -212,16 +212,16 @@ public struct ManifestReader: Sendable {
         return
       }
       namespace = own.isEmpty ? self.namespace : own
-      object.edit("metadata") { $0["namespace"] = .string(namespace) }
+      object.editMember("metadata") { $0["namespace"] = .string(namespace) }
     } else if meta?["namespace"] != nil {
-      object.edit("metadata") { $0["namespace"] = nil }
+      object.editMember("metadata") { $0["namespace"] = nil }
     }
     // Both become part of a store key, so they must not contain a slash.
     for (path, text) in [("metadata.name", name), ("metadata.namespace", namespace)]
     where text.contains(byte: "/") {
       problems.append(
         ManifestProblem(source, path: path, "expected a name without '/', found \"\(text)\"")
-          .because(of: source.cause(ofBadValueAt: path)))
+          .withRootCause(of: source.cause(ofBadValueAt: path)))
       return
     }
     manifests.append(

@@ -16,7 +16,7 @@ struct ManifestText: Sendable {
   }
 
   /// A root cause in the source text, and its position.
-  struct Cause: Equatable {
+  struct RootCause: Equatable {
     let position: TextPosition
     /// The offending characters.
     let found: String
@@ -36,7 +36,7 @@ struct ManifestText: Sendable {
   }
 
   /// Returns the rest of a line, up to a comment.
-  private func rest(from position: TextPosition) -> ArraySlice<Unicode.Scalar> {
+  private func restOfLine(from position: TextPosition) -> ArraySlice<Unicode.Scalar> {
     let line = line(position.line)
     var end = min(position.column - 1, line.count)
     let start = end
@@ -45,9 +45,9 @@ struct ManifestText: Sendable {
   }
 
   /// Returns the token at a position, as written.
-  func word(at position: TextPosition) -> String {
+  func token(at position: TextPosition) -> String {
     var word = String.UnicodeScalarView()
-    for scalar in rest(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }) {
+    for scalar in restOfLine(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }) {
       word.append(scalar)
     }
     return String(word)
@@ -58,11 +58,11 @@ struct ManifestText: Sendable {
   /// Finds the cause of a YAML syntax error. Also searches the previous line, because the parser
   /// notices the end of a value late. Only checks positions where YAML syntax can occur, so not a
   /// dash inside a string. `${A}` is valid YAML.
-  func cause(ofSyntaxErrorAt position: TextPosition) -> Cause? {
+  func cause(ofSyntaxErrorAt position: TextPosition) -> RootCause? {
     for line in [position.line, position.line - 1] where line > 0 {
       let start = TextPosition(line: line, column: 1)
-      let rest = rest(from: start)
-      if let cause = template(in: rest, start, Self.templates.dropLast()) {
+      let rest = restOfLine(from: start)
+      if let cause = findUnrenderedTemplate(in: rest, start, Self.templates.dropLast()) {
         return cause
       }
       let tokenStarts = rest.indices.filter { index in
@@ -70,27 +70,27 @@ struct ManifestText: Sendable {
       }
       for index in tokenStarts {
         let column = TextPosition(line: line, column: 1 + index - rest.startIndex)
-        if let cause = lookalike(in: rest[index...index], column, isName: false) { return cause }
+        if let cause = findLookalikeCharacter(in: rest[index...index], column, isName: false) { return cause }
       }
     }
     return nil
   }
 
   /// Finds the cause of an unknown key.
-  func cause(ofUnknownKeyAt position: TextPosition) -> Cause? {
-    let key = rest(from: position).prefix { $0 != ":" }
-    return template(in: key, position) ?? lookalike(in: key, position, isName: true)
+  func cause(ofUnknownKeyAt position: TextPosition) -> RootCause? {
+    let key = restOfLine(from: position).prefix { $0 != ":" }
+    return findUnrenderedTemplate(in: key, position) ?? findLookalikeCharacter(in: key, position, isName: true)
   }
 
   /// Finds the cause of an invalid value, searching to its last line. With `isName`, any non-ASCII
   /// character is a cause.
   func cause(
     ofBadValueAt position: TextPosition, lastLine: Int, isName: Bool
-  ) -> Cause? {
+  ) -> RootCause? {
     for line in position.line...max(position.line, min(lastLine, position.line + Self.linesMax)) {
       let start = line == position.line ? position : TextPosition(line: line, column: 1)
-      let rest = rest(from: start)
-      if let cause = template(in: rest, start) ?? lookalike(in: rest, start, isName: isName) {
+      let rest = restOfLine(from: start)
+      if let cause = findUnrenderedTemplate(in: rest, start) ?? findLookalikeCharacter(in: rest, start, isName: isName) {
         return cause
       }
     }
@@ -99,12 +99,12 @@ struct ManifestText: Sendable {
 
   private static let linesMax = 100
 
-  private func lookalike(
+  private func findLookalikeCharacter(
     in scalars: ArraySlice<Unicode.Scalar>, _ start: TextPosition, isName: Bool
-  ) -> Cause? {
+  ) -> RootCause? {
     guard
       let index = scalars.firstIndex(where: {
-        Self.looksLikeAnother($0) || isName && !$0.isASCII
+        Self.isLookalikeCharacter($0) || isName && !$0.isASCII
       })
     else { return nil }
     let scalar = scalars[index]
@@ -116,7 +116,7 @@ struct ManifestText: Sendable {
       ? "replace it with an ASCII space"
       : scalar.properties.generalCategory == .format
         ? "remove it" : "replace it with the ASCII equivalent"
-    return Cause(
+    return RootCause(
       position: TextPosition(
         line: start.line, column: start.column + index - scalars.startIndex),
       found: String(Character(scalar)),
@@ -125,7 +125,7 @@ struct ManifestText: Sendable {
 
   /// Whether a character is invisible, or is a typographic space, quote or dash from a word
   /// processor or web page.
-  private static func looksLikeAnother(_ scalar: Unicode.Scalar) -> Bool {
+  private static func isLookalikeCharacter(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.properties.generalCategory {
     case .spaceSeparator: scalar != " "
     case .dashPunctuation: scalar != "-"
@@ -146,10 +146,10 @@ struct ManifestText: Sendable {
     ("${", "}", "substitute it first, for example with 'envsubst'"),
   ]
 
-  private func template(
+  private func findUnrenderedTemplate(
     in scalars: ArraySlice<Unicode.Scalar>, _ start: TextPosition,
     _ templates: ArraySlice<Template> = templates[...]
-  ) -> Cause? {
+  ) -> RootCause? {
     for (opening, closing, advice) in templates {
       let opening = Array(opening.unicodeScalars)
       guard
@@ -162,7 +162,7 @@ struct ManifestText: Sendable {
         text.append(scalar)
         if String(text).hasSuffix(closing) { break }
       }
-      return Cause(
+      return RootCause(
         position: TextPosition(
           line: start.line, column: start.column + index - scalars.startIndex),
         found: String(text), text: "\(String(text)) is a template expression; \(advice)")

@@ -7,9 +7,9 @@ public import Schemas
 public struct ResourceArgument: Equatable, Sendable {
   public let kinds: [Kind]
   /// The named objects. Empty means all objects of the kinds.
-  public let objects: [Named]
+  public let objects: [NamedResource]
 
-  public struct Named: Equatable, Sendable {
+  public struct NamedResource: Equatable, Sendable {
     public let kind: Kind
     public let name: String
   }
@@ -31,13 +31,13 @@ public struct ResourceArgument: Equatable, Sendable {
     let table = types.table
     guard let first = operands.first else { throw .nothing }
     if first.contains(byte: "/") {
-      var objects: [Named] = []
+      var objects: [NamedResource] = []
       for operand in operands {
         let parts = operand.split(byte: "/", omittingEmptySubsequences: false)
         guard parts.count > 1 else { throw .mixed }
         guard parts.count == 2, !parts[1].isEmpty else { throw .noName(operand) }
         objects.append(
-          Named(kind: try Self.kind(String(parts[0]), in: table), name: String(parts[1])))
+          NamedResource(kind: try Self.resolveKind(String(parts[0]), in: table), name: String(parts[1])))
       }
       self.objects = objects
       var seen: Set<Kind> = []
@@ -47,7 +47,7 @@ public struct ResourceArgument: Equatable, Sendable {
     var kinds: [Kind] = []
     for name in first.split(byte: ",") {
       let found =
-        name == "all" ? Self.everything(in: table) : [try Self.kind(String(name), in: table)]
+        name == "all" ? Self.kindsInAllCategory(in: table) : [try Self.resolveKind(String(name), in: table)]
       for kind in found where !kinds.contains(kind) { kinds.append(kind) }
     }
     guard let kind = kinds.first else { throw .nothing }
@@ -55,15 +55,15 @@ public struct ResourceArgument: Equatable, Sendable {
     if names.contains(where: { $0.contains(byte: "/") }) { throw .mixed }
     guard kinds.count == 1 || names.isEmpty else { throw .ambiguous }
     self.kinds = kinds
-    objects = names.map { Named(kind: kind, name: $0) }
+    objects = names.map { NamedResource(kind: kind, name: $0) }
   }
 
   /// Returns the stored kinds in the category `all`.
-  private static func everything(in table: ResourceTable) -> [Kind] {
+  private static func kindsInAllCategory(in table: ResourceTable) -> [Kind] {
     table.resources.filter { $0.isStored && $0.categories.contains("all") }.map(\.kind)
   }
 
-  private static func kind(_ name: String, in table: ResourceTable) throws(Failure) -> Kind {
+  private static func resolveKind(_ name: String, in table: ResourceTable) throws(Failure) -> Kind {
     guard let resource = table.resource(named: name) else {
       throw .unknown(name)
     }
@@ -97,13 +97,13 @@ extension ResourceArgument.Failure: CustomStringConvertible {
 
 extension Kind {
   /// The name that kubectl prints for objects, such as `deployment.apps` or `pod`.
-  public var printedName: String { qualified(name.lowercased()) }
+  public var printedName: String { groupQualifiedName(name.lowercased()) }
 
   /// The resource name in API errors, such as `deployments.apps` or `pods`.
-  public var qualifiedPlural: String { qualified(plural) }
+  public var qualifiedPlural: String { groupQualifiedName(plural) }
 
   /// The kind name in validation errors, such as `Deployment.apps` or `Pod`.
-  public var qualifiedName: String { qualified(name) }
+  public var qualifiedName: String { groupQualifiedName(name) }
 
-  private func qualified(_ text: String) -> String { group.isEmpty ? text : "\(text).\(group)" }
+  private func groupQualifiedName(_ text: String) -> String { group.isEmpty ? text : "\(text).\(group)" }
 }

@@ -11,7 +11,7 @@ public struct UnknownKind: Equatable, Sendable {
   public let first: ManifestProblem
   public internal(set) var count = 1
 
-  init(apiVersion: String, name: String, _ source: Manifest.Source) {
+  init(apiVersion: String, name: String, _ source: Manifest.SourceText) {
     self.apiVersion = apiVersion
     self.name = name
     var path = "kind"
@@ -23,13 +23,13 @@ public struct UnknownKind: Equatable, Sendable {
       cause = source.cause(ofBadValueAt: "apiVersion", isName: true)
     } else if name == "Kustomization" {
       hint = ": to apply a kustomization, pass its directory with -k"
-    } else if let nearest = Spelling.nearest(to: name, among: Self.known.map(\.name)) {
+    } else if let nearest = SpellingSuggester.nearest(to: name, among: Self.known.map(\.name)) {
       hint = ": did you mean \(nearest)?"
     }
     first = ManifestProblem(
       source, path: path,
-      "no matches for kind \(GoText.quoted(name)) in version \(GoText.quoted(apiVersion))\(hint)"
-    ).because(of: cause)
+      "no matches for kind \(GoStringFormatting.quoted(name)) in version \(GoStringFormatting.quoted(apiVersion))\(hint)"
+    ).withRootCause(of: cause)
   }
 
   private static let known = Kind.all

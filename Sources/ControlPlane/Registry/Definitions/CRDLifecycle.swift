@@ -20,7 +20,7 @@ public enum CRDLifecycle {
 
   private static let deletionsPerPlanMax = 500
 
-  public static func plan(_ name: String, in view: ClusterView, at now: WallTime) -> Plan {
+  public static func planDefinition(_ name: String, in view: ClusterView, at now: WallTime) -> ReconcilePlan {
     guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
       return .nothing
     }
@@ -34,7 +34,7 @@ public enum CRDLifecycle {
   public static func statusTransaction(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
   ) -> ObjectTransaction? {
-    guard let step = plan(name, in: view, at: context.now).steps.first,
+    guard let step = planDefinition(name, in: view, at: context.now).steps.first,
       case .updateStatus? = step.intents.first
     else { return nil }
     context.manager = FieldManager(name: manager, operation: .update, apiVersion: "")
@@ -47,13 +47,13 @@ public enum CRDLifecycle {
   // MARK: - Names
 
   private static func planEstablishment(
-    _ definition: CustomDefinition, in view: ClusterView, at now: WallTime
-  ) -> Plan {
+    _ definition: ParsedResourceDefinition, in view: ClusterView, at now: WallTime
+  ) -> ReconcilePlan {
     let group = view.types.definitions(in: definition.group).map(\.definition)
-    let outcome = NameClaims(against: definition, in: group).outcome(for: definition)
+    let outcome = CRDNameAllocator(against: definition, in: group).resolveNames(for: definition)
     let before = definition.object.json
     var updated = AnyKind.Object(before)
-    for condition in approval(of: definition) + namingConditions(outcome, of: definition) {
+    for condition in approvalConditions(of: definition) + namingConditions(outcome, of: definition) {
       updated.status.conditions.set(condition, at: now)
     }
     updated.status.json["acceptedNames"] = outcome.accepted.json
@@ -64,14 +64,14 @@ public enum CRDLifecycle {
       $0 !== definition && $0.requested.overlaps(definition.requested)
     }
     let guards = conflicting.prefix(conflictingMax).map { Guard.unchanged($0.object) }
-    return Plan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
+    return ReconcilePlan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
   }
 
   /// A transaction has 128 compares at most.
   private static let conflictingMax = 100
 
   private static func namingConditions(
-    _ outcome: NameClaims.Outcome, of definition: CustomDefinition
+    _ outcome: CRDNameAllocator.NamingResult, of definition: ParsedResourceDefinition
   ) -> [Condition] {
     let established = Condition(
       "Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
@@ -86,14 +86,14 @@ public enum CRDLifecycle {
   }
 
   /// Only Kubernetes' own groups need an approval.
-  private static func approval(of definition: CustomDefinition) -> [Condition] {
+  private static func approvalConditions(of definition: ParsedResourceDefinition) -> [Condition] {
     guard [".k8s.io", ".kubernetes.io"].contains(where: ".\(definition.group)".hasSuffix),
       let text = definition.object.meta.annotations["api-approved.kubernetes.io"]
     else { return [] }
     let type = "KubernetesAPIApprovalPolicyConformant"
     return [
       text.hasPrefix("unapproved")
-        ? .init(type, "False", "UnapprovedAnnotation", "not approved: \(GoText.quoted(text))")
+        ? .init(type, "False", "UnapprovedAnnotation", "not approved: \(GoStringFormatting.quoted(text))")
         : .init(type, "True", "ApprovedAnnotation", "approved in \(text)")
     ]
   }
@@ -102,11 +102,11 @@ public enum CRDLifecycle {
 
   /// Adds the finalizer and the Terminating condition to a CRD that is being deleted.
   static func markDeletion(of definition: inout JSONObject, at now: WallTime) {
-    definition.edit("metadata") { meta in
+    definition.editMember("metadata") { meta in
       let others = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
       meta["finalizers"] = .array(others + [.string(finalizer)])
     }
-    setTerminating(
+    setTerminatingCondition(
       "True", "InstanceDeletionPending",
       "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
       in: &definition, at: now)
@@ -116,39 +116,39 @@ public enum CRDLifecycle {
   /// as empty in a view that has reached the CRD's deletion.
   private static func planDeletion(
     _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
-  ) -> Plan {
+  ) -> ReconcilePlan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }
     var json = object.json
     if let kind = resource?.storageKind {
       if !view.objects(kind).isEmpty {
-        setTerminating(
+        setTerminatingCondition(
           "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", in: &json,
           at: now)
         guard object.isEquivalent(to: json) else {
-          return Plan([Step([.updateStatus(from: object, to: json)])])
+          return ReconcilePlan([Step([.updateStatus(from: object, to: json)])])
         }
         let live = view.objects(kind).lazy.filter { !$0.meta.isBeingDeleted }
         let steps = live.prefix(deletionsPerPlanMax).map { Step([.delete($0, DeleteOptions())]) }
-        return Plan(Array(steps), order: .independent)
+        return ReconcilePlan(Array(steps), order: .independent)
       }
       if let unreadable = view.unreadableObjects(kind).first {
-        return Plan([Step([.remove(unreadable)])])
+        return ReconcilePlan([Step([.remove(unreadable)])])
       }
       guard view.syncedRevision >= object.modRevision else {
         return .waiting(for: object.modRevision)
       }
       // The garbage collector needs the CRD to recognize that their owners are deleted.
-      guard view.orphans(of: kind).isEmpty else { return Plan(requeueAfter: .milliseconds(100)) }
+      guard view.orphans(of: kind).isEmpty else { return ReconcilePlan(requeueAfter: .milliseconds(100)) }
     }
-    json.edit("metadata") {
+    json.editMember("metadata") {
       $0["finalizers"] = .strings(object.meta.finalizers.filter { $0 != finalizer })
     }
-    setTerminating(
+    setTerminatingCondition(
       "False", "InstanceDeletionCompleted", "removed all instances", in: &json, at: now)
-    return Plan([Step([.updateStatus(from: object, to: json)])])
+    return ReconcilePlan([Step([.updateStatus(from: object, to: json)])])
   }
 
-  private static func setTerminating(
+  private static func setTerminatingCondition(
     _ status: String, _ reason: String, _ message: String, in definition: inout JSONObject,
     at now: WallTime
   ) {

@@ -7,46 +7,46 @@ import Schemas
 ///
 /// Unlike in Kubernetes, only an established CRD holds names. Two pending CRDs thus cannot block
 /// each other permanently: the older one is established.
-struct NameClaims {
+struct CRDNameAllocator {
   /// Plurals, singulars and short names share one namespace, and kinds and list kinds another.
   private var resources: Set<String> = []
   private var kinds: Set<String> = []
 
-  struct Outcome {
-    var accepted: DefinedNames
+  struct NamingResult {
+    var accepted: CustomResourceNames
     /// Only the last conflict found is reported.
     var conflict: (reason: String, message: String)?
   }
 
   /// Collects the names that other CRDs hold, and those that older ones are about to be granted.
-  init(against own: CustomDefinition, in group: [CustomDefinition]) {
+  init(against own: ParsedResourceDefinition, in group: [ParsedResourceDefinition]) {
     for other in group where other.isEstablished { reserve(other.accepted) }
     let older = group.filter { $0.object.createRevision < own.object.createRevision }
     for other in older.sorted(by: { $0.object.createRevision < $1.object.createRevision })
     where !other.isEstablished || other.requested != other.accepted {
-      let outcome = outcome(for: other)
+      let outcome = resolveNames(for: other)
       if other.isEstablished || outcome.conflict == nil { reserve(outcome.accepted) }
     }
   }
 
-  private mutating func reserve(_ names: DefinedNames) {
+  private mutating func reserve(_ names: CustomResourceNames) {
     resources.formUnion(names.resourceNames)
     kinds.formUnion(names.kindNames)
   }
 
   /// Returns the accepted names. For a name that is in use, the CRD keeps its previous one.
-  func outcome(for definition: CustomDefinition) -> Outcome {
+  func resolveNames(for definition: ParsedResourceDefinition) -> NamingResult {
     let requested = definition.requested
-    let held = definition.isEstablished ? definition.accepted : DefinedNames(nil)
-    var outcome = Outcome(accepted: held)
-    func claim<Name>(
-      _ path: WritableKeyPath<DefinedNames, Name>, _ names: [String], _ reason: String,
+    let held = definition.isEstablished ? definition.accepted : CustomResourceNames(nil)
+    var outcome = NamingResult(accepted: held)
+    func claimNames<Name>(
+      _ path: WritableKeyPath<CustomResourceNames, Name>, _ names: [String], _ reason: String,
       isKind: Bool = false
     ) {
       let used = isKind ? kinds : resources
       let own = Set(isKind ? held.kindNames : held.resourceNames)
       let texts = names.filter { used.contains($0) && !own.contains($0) }.map {
-        "\(GoText.quoted($0)) is already in use"
+        "\(GoStringFormatting.quoted($0)) is already in use"
       }
       guard !texts.isEmpty else {
         return outcome.accepted[keyPath: path] = requested[keyPath: path]
@@ -54,24 +54,24 @@ struct NameClaims {
       let message = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
       outcome.conflict = (reason, message)
     }
-    claim(\.plural, [requested.plural], "PluralConflict")
-    claim(\.aliases.singular, [requested.aliases.singular], "SingularConflict")
-    claim(\.aliases.shortNames, requested.aliases.shortNames, "ShortNamesConflict")
-    claim(\.kind, [requested.kind], "KindConflict", isKind: true)
-    claim(\.listKind, [requested.listKind], "ListKindConflict", isKind: true)
+    claimNames(\.plural, [requested.plural], "PluralConflict")
+    claimNames(\.aliases.singular, [requested.aliases.singular], "SingularConflict")
+    claimNames(\.aliases.shortNames, requested.aliases.shortNames, "ShortNamesConflict")
+    claimNames(\.kind, [requested.kind], "KindConflict", isKind: true)
+    claimNames(\.listKind, [requested.listKind], "ListKindConflict", isKind: true)
     outcome.accepted.aliases.categories = requested.aliases.categories
     return outcome
   }
 }
 
-extension DefinedNames {
+extension CustomResourceNames {
   fileprivate var resourceNames: [String] {
     ([plural, aliases.singular] + aliases.shortNames).filter { !$0.isEmpty }
   }
 
   fileprivate var kindNames: [String] { [kind, listKind].filter { !$0.isEmpty } }
 
-  func overlaps(_ other: DefinedNames) -> Bool {
+  func overlaps(_ other: CustomResourceNames) -> Bool {
     !Set(resourceNames).isDisjoint(with: other.resourceNames)
       || kindNames.contains(where: other.kindNames.contains)
   }

@@ -7,24 +7,24 @@ extension ObjectRegistry {
   /// Returns the intent with a kind that carries its CRD, and makes the Txn compare that CRD. No
   /// object is thus written with a replaced schema, or created once its CRD is being deleted.
   static func resolvingDefinition(
-    _ intent: Intent, in view: ClusterView, into transaction: inout ObjectTransaction
-  ) throws(Rejection) -> Intent {
-    func rely(on kind: Kind?) {
+    _ intent: WriteIntent, in view: ClusterView, into transaction: inout ObjectTransaction
+  ) throws(Rejection) -> WriteIntent {
+    func addDefinitionCompare(on kind: Kind?) {
       guard let definition = kind?.custom?.definition.object else { return }
       transaction.addCompare(definition.key, modRevision: definition.modRevision)
     }
     func typed(_ object: StoredObject) -> StoredObject {
-      let typed = view.types.typed(object)
-      rely(on: typed.objectKey?.kind)
+      let typed = view.types.withVersionedKind(object)
+      addDefinitionCompare(on: typed.objectKey?.kind)
       return typed
     }
     switch intent {
     case .create(let kind, let json):
       guard kind.custom?.definition.object.meta.isBeingDeleted != true else {
         let name = json["metadata"]?["name"]?.string ?? ""
-        throw .forbidden(kind, name: name, reason: CustomDefinition.terminatingMessage)
+        throw .forbidden(kind, name: name, reason: ParsedResourceDefinition.terminatingMessage)
       }
-      rely(on: kind)
+      addDefinitionCompare(on: kind)
       return intent
     case .update(let old, let json): return .update(from: typed(old), to: json)
     case .updateStatus(let old, let json): return .updateStatus(from: typed(old), to: json)
@@ -35,14 +35,14 @@ extension ObjectRegistry {
 
   /// Rewrites an object after a no-op update, if it is stored in an outdated version or without its
   /// defaults. Users migrate their storage this way.
-  static func migrate(
+  static func migrateStorageVersion(
     _ old: StoredObject, in view: ClusterView, into transaction: inout ObjectTransaction
   ) {
     guard let key = old.objectKey, let custom = key.kind.custom, let stored = view[key]?.json else {
       return
     }
     let isCurrent = stored["apiVersion"]?.string == custom.storageAPIVersion
-    guard !isCurrent || custom.read(stored) != stored else { return }
+    guard !isCurrent || custom.normalizedFromStorage(stored) != stored else { return }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     transaction.put(key, custom.version.normalized(old.json))
   }

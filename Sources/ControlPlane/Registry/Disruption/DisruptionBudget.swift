@@ -21,7 +21,7 @@ public struct DisruptionBudget: Sendable {
   }
 
   /// Finds the budgets that select any of these pods, which must be in one namespace.
-  public static func covering(_ pods: [StoredObject], in view: ClusterView) -> [DisruptionBudget] {
+  public static func budgetsCovering(_ pods: [StoredObject], in view: ClusterView) -> [DisruptionBudget] {
     guard let namespace = pods.first?.objectKey?.namespace else { return [] }
     let budgets = Set(pods.map(\.meta.labels)).flatMap {
       view.objects(.podDisruptionBudget, in: namespace, selecting: $0)
@@ -37,7 +37,7 @@ public struct DisruptionBudget: Sendable {
     view.objects(.pod, in: stored.meta.namespace, matching: selector)
   }
 
-  public var update: Intent {
+  public var update: WriteIntent {
     var updated = PolicyV1.PodDisruptionBudget(stored)
     updated.status = status
     return .updateStatus(from: stored, to: updated.json)
@@ -47,16 +47,16 @@ public struct DisruptionBudget: Sendable {
   public var condition: Condition? { status.conditions[Self.conditionType] }
 
   /// Sets how many pods may be evicted, and the corresponding condition.
-  public mutating func allow(_ count: Int64, at now: WallTime) {
-    set(count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)
+  public mutating func setAllowedDisruptions(_ count: Int64, at now: WallTime) {
+    setAllowedCountAndCondition(count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)
   }
 
   /// Allows no eviction, because the pods cannot be counted.
-  public mutating func fail(_ message: String, at now: WallTime) {
-    set(0, reason: "SyncFailed", message: message, at: now)
+  public mutating func markSyncFailed(_ message: String, at now: WallTime) {
+    setAllowedCountAndCondition(0, reason: "SyncFailed", message: message, at: now)
   }
 
-  private mutating func set(_ count: Int64, reason: String, message: String, at now: WallTime) {
+  private mutating func setAllowedCountAndCondition(_ count: Int64, reason: String, message: String, at now: WallTime) {
     var condition = Condition(Self.conditionType, count > 0 ? "True" : "False", reason, message)
     condition.observedGeneration = status.observedGeneration
     status.disruptionsAllowed = count

@@ -30,12 +30,12 @@ public enum VoluntaryEviction {
   ) throws(Failure) -> Step {
     var options = options
     if options.disruption == nil {
-      options.disruption = Disruption(
+      options.disruption = PodDisruptionReason(
         reason: "EvictionByEvictionAPI", message: "Eviction API: evicting")
     }
-    let deletion = Intent.delete(pod, options)
+    let deletion = WriteIntent.delete(pod, options)
     guard var budget = try budgetToSpend(on: pod, in: view) else { return Step([deletion]) }
-    try checkStatus(of: budget)
+    try checkStatusAllowsEviction(of: budget)
     let (allowed, desired) = (
       budget.status.disruptionsAllowed, max(0, budget.status.desiredHealthy)
     )
@@ -46,7 +46,7 @@ public enum VoluntaryEviction {
         budget: budget.stored.meta.name, desired: desired,
         healthy: min(Int64(healthy.count), budget.status.currentHealthy))
     }
-    budget.allow(allowed - 1, at: now)
+    budget.setAllowedDisruptions(allowed - 1, at: now)
     var disrupted = budget.status.disruptedPods ?? JSONObject()
     disrupted[pod.meta.name] = .string(now.rfc3339)
     budget.status.disruptedPods = disrupted
@@ -55,8 +55,8 @@ public enum VoluntaryEviction {
   }
 
   /// Returns how many consecutive evictions the budget allows now.
-  public static func allowance(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
-    guard (try? checkStatus(of: budget)) != nil else { return 0 }
+  public static func allowedEvictionCount(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
+    guard (try? checkStatusAllowsEviction(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
     return max(
       0, min(budget.status.disruptionsAllowed, healthy - max(0, budget.status.desiredHealthy)))
@@ -69,7 +69,7 @@ public enum VoluntaryEviction {
   ) throws(Failure) -> DisruptionBudget? {
     guard let info = pod.pod, !info.isTerminal, info.phase != .pending, !pod.meta.isBeingDeleted
     else { return nil }
-    let budgets = DisruptionBudget.covering([pod], in: view)
+    let budgets = DisruptionBudget.budgetsCovering([pod], in: view)
     guard let budget = budgets.first else { return nil }
     guard budgets.count == 1 else { throw .severalBudgets }
     if info.isReady { return budget }
@@ -78,7 +78,7 @@ public enum VoluntaryEviction {
     return isMet || budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" ? nil : budget
   }
 
-  private static func checkStatus(of budget: DisruptionBudget) throws(Failure) {
+  private static func checkStatusAllowsEviction(of budget: DisruptionBudget) throws(Failure) {
     let name = budget.stored.meta.name
     if budget.status.observedGeneration < budget.stored.meta.generation {
       throw .unprocessed(budget: name)

@@ -4,36 +4,36 @@ public import Objects
 public import ReconcilerKit
 
 /// Admission of the extensions that a namespace must allow with a label.
-public enum NamespaceConsent {
+public enum NamespaceOptInAdmission {
   /// Rejects a pod or pod template with such an annotation that is new or changed.
-  static func check(
+  static func checkAnnotationsAllowed(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
   )
     throws(Rejection)
   {
     guard let path = PodSecurity.podPath(in: attempt.kind) else { return }
-    func annotations(in object: JSONObject) -> JSONObject? {
+    func podAnnotations(in object: JSONObject) -> JSONObject? {
       path.reduce(JSONValue.object(object)) { $0?[$1] }?.object?.metadata.annotations.json
     }
     let namespace = object.metadata.namespace
-    for annotation in annotations(in: object)?.members ?? [] {
+    for annotation in podAnnotations(in: object)?.members ?? [] {
       guard case .namespaceLabel(let label)? = ExtensionPermission(of: annotation.name),
         view[ObjectKey(.namespace, name: namespace)]?.meta.labels[label] != "true",
-        annotation.value != attempt.old.flatMap({ annotations(in: $0.json) })?[annotation.name]
+        annotation.value != attempt.old.flatMap({ podAnnotations(in: $0.json) })?[annotation.name]
       else { continue }
       throw .forbidden(
         attempt.kind, name: object.metadata.name,
         reason: "the annotation \(annotation.name) connects pods without NetworkPolicies; "
-          + advice(label, namespace))
+          + labelAdviceMessage(label, namespace))
     }
   }
 
   /// Rejects a command that chooses its user in a container whose user or group is set in the pod.
   /// An admission policy may rely on those fields.
-  public static func check(
+  public static func checkUserOverride(
     command: [String], inContainer name: String, of pod: StoredObject, in view: ClusterView
   ) throws(Rejection) {
-    guard ContainerControl.Exec(command).user != nil,
+    guard ContainerControl.ExecOptions(command).user != nil,
       case .namespaceLabel(let label)? = ExtensionPermission(of: ContainerControl.anyUserVariable)
     else { return }
     let spec = CoreV1.Pod(pod).spec
@@ -48,12 +48,12 @@ public enum NamespaceConsent {
     throw .forbidden(
       .pod, name: pod.meta.name,
       reason: "the container sets runAsUser or runAsGroup, so a command cannot choose its user; "
-        + advice(label, pod.meta.namespace))
+        + labelAdviceMessage(label, pod.meta.namespace))
   }
 
   private static let projectLabel = "compose.keelson.dev/project"
 
-  private static func advice(_ label: String, _ namespace: String) -> String {
+  private static func labelAdviceMessage(_ label: String, _ namespace: String) -> String {
     "an administrator can allow it with "
       + "`kubectl label --overwrite namespace \(namespace) \(label)=true`"
   }

@@ -19,13 +19,13 @@ public enum DefaultPodSecurity {
   }
 
   /// Rejects the label if its value is invalid, or on a namespace where it would have no effect.
-  static func check(_ namespace: JSONObject, replacing old: StoredObject?) throws(Rejection) {
+  static func validateDefaultLevelLabel(_ namespace: JSONObject, replacing old: StoredObject?) throws(Rejection) {
     let meta = ObjectMeta(of: namespace)
     guard let text = meta.labels[label], text != old?.meta.labels[label],
       meta.name != key.name || SecurityStandard.Level(rawValue: text) == nil
     else { return }
     let error = FieldError(
-      path: "metadata.labels[\(label)]", type: .invalid, value: GoText.value(.string(text)),
+      path: "metadata.labels[\(label)]", type: .invalid, value: GoStringFormatting.goSyntax(.string(text)),
       detail: "must be one of privileged, baseline, restricted, on the namespace \(key.name)")
     throw .invalid(.namespace, name: meta.name, [error])
   }
@@ -41,7 +41,7 @@ extension StoredObject {
 
   /// Returns the Pod Security level that this namespace enforces, or nil if it is `privileged`.
   public func enforcedPodSecurityLevel(in view: ClusterView) -> String? {
-    let level = SecurityLabels(of: self, in: view).enforce.level
+    let level = PodSecurityLabels(of: self, in: view).enforce.level
     return level == .privileged ? nil : level.rawValue
   }
 }

@@ -29,14 +29,14 @@ enum PodSecurity {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     let kind = attempt.kind
-    let isEphemeral = attempt.subresource == Intent.Subresource.ephemeralContainers.rawValue
+    let isEphemeral = attempt.subresource == WriteIntent.Subresource.ephemeralContainers.rawValue
     guard !kind.isCustom, attempt.subresource.isEmpty || isEphemeral else { return }
     if kind == .namespace {
       return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
     guard let path = podPath(in: kind) else { return }
     let namespace = object.metadata.namespace
-    let labels = SecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
+    let labels = PodSecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
     guard !labels.restrictsNothing, let json = path.reduce(JSONValue.object(object), { $0?[$1] })
     else { return }
     let pod = CoreV1.Pod(value: json)
@@ -50,10 +50,10 @@ enum PodSecurity {
       return violations.isEmpty
         ? nil : "PodSecurity \"\(standard)\": \(violations.joined(separator: ", "))"
     }
-    notes.auditAnnotations[SecurityLabels.prefix + "audit-violations"] =
+    notes.auditAnnotations[PodSecurityLabels.prefix + "audit-violations"] =
       violationMessage(of: labels.audit).map { "would violate \($0)" }
     if kind == .pod {
-      notes.auditAnnotations[SecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
+      notes.auditAnnotations[PodSecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
       if let violationMessage = violationMessage(of: labels.enforce) {
         let name = object.metadata.name
         throw .forbidden(kind, name: name, reason: "violates \(violationMessage)")
@@ -73,19 +73,19 @@ enum PodSecurity {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     let name = namespace.metadata.name
-    try DefaultPodSecurity.check(namespace, replacing: old)
+    try DefaultPodSecurity.validateDefaultLevelLabel(namespace, replacing: old)
     let new = StoredObject(
       key: .object(ObjectKey(.namespace, name: name)), json: namespace, createRevision: 0,
       modRevision: 0)
-    let (labels, before) = (SecurityLabels(of: new, in: view), SecurityLabels(of: old, in: view))
+    let (labels, before) = (PodSecurityLabels(of: new, in: view), PodSecurityLabels(of: old, in: view))
     guard labels.errors.isEmpty || labels.errors == before.errors else {
       throw .invalid(.namespace, name: name, labels.errors)
     }
     guard let old else { return }
     notes.warnings += warnings(aboutDefaultOf: new, replacing: old, view)
     // Pods may be older than the default level, so a namespace's first level is always checked.
-    let hadLevel = old.meta.labels[SecurityLabels.prefix + "enforce"] != nil
-    let hasLevel = new.meta.labels[SecurityLabels.prefix + "enforce"] != nil
+    let hadLevel = old.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
+    let hasLevel = new.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
     let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)
     let isRelaxed = was.level == .restricted && now.minorVersion == was.minorVersion
     guard now != was, now.level != .privileged, !isRelaxed else { return }
@@ -104,7 +104,7 @@ enum PodSecurity {
     standard.level = level
     for namespace in view.objects(.namespace)
     where !namespace.isSystemNamespace
-      && namespace.meta.labels[SecurityLabels.prefix + "enforce"] == nil
+      && namespace.meta.labels[PodSecurityLabels.prefix + "enforce"] == nil
     {
       guard checked < checkedPodsMax else {
         return found + ["new PodSecurity default level only checked against \(checked) pods"]
@@ -142,7 +142,7 @@ enum PodSecurity {
       + names.map { reasons, names in
         let others = names.count - 1
         let more =
-          others == 0 ? "" : " (and \(others) \(PodSecurityChecks.plural("other pod", others)))"
+          others == 0 ? "" : " (and \(others) \(PodSecurityChecks.pluralize("other pod", others)))"
         return "\(names.min() ?? "")\(more): \(reasons)"
       }.sorted()
   }

@@ -8,36 +8,36 @@ extension PodSecurityChecks {
   var baseline: [Violation?] {
     let isRestricted = standard.level == .restricted
     return [
-      appArmor, isRestricted && standard.isAtLeast(22) ? nil : capabilities, hostNamespaces,
+      appArmor, isRestricted && standard.isAtLeastMinorVersion(22) ? nil : capabilities, hostNamespaces,
       isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged,
       isRelaxedForUserNamespace && !isRestricted ? nil : procMount, seLinux,
-      !standard.isAtLeast(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
+      !standard.isAtLeastMinorVersion(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
       hostProcess, processRuntime,
     ]
   }
 
-  private static func isConfining(_ profileType: String) -> Bool {
+  private static func isConfiningProfileType(_ profileType: String) -> Bool {
     profileType == "RuntimeDefault" || profileType == "Localhost"
   }
 
-  private static func assignment(_ annotation: (name: String, value: String)) -> String {
-    "\(annotation.name)=\(GoText.quoted(annotation.value))"
+  private static func formatAnnotation(_ annotation: (name: String, value: String)) -> String {
+    "\(annotation.name)=\(GoStringFormatting.quoted(annotation.value))"
   }
 
   private var appArmor: Violation? {
-    var (names, values) = setters(of: \.appArmorProfile?.type) { !Self.isConfining($0) }
+    var (names, values) = findForbiddenSettings(of: \.appArmorProfile?.type) { !Self.isConfiningProfileType($0) }
     let annotated = annotations.filter { annotation in
       let profile = annotation.value
       return annotation.name.hasPrefix(AppArmorAnnotation.prefix)
         && !["", "runtime/default"].contains(profile) && !profile.hasPrefix("localhost/")
     }
-    if !annotated.isEmpty { names.append(Self.plural("annotation", annotated.count)) }
+    if !annotated.isEmpty { names.append(Self.pluralize("annotation", annotated.count)) }
     guard !names.isEmpty else { return nil }
-    let profiles = Self.distinct(values) + annotated.map(Self.assignment).sorted()
+    let profiles = Self.sortedDistinctStrings(values) + annotated.map(Self.formatAnnotation).sorted()
     return Violation(
-      Self.plural("forbidden AppArmor profile", profiles.count),
+      Self.pluralize("forbidden AppArmor profile", profiles.count),
       "\(names.joined(separator: " and ")) must not set AppArmor profile type to "
-        + Self.quoted(profiles))
+        + Self.quotedList(profiles))
   }
 
   private static let defaultCapabilities: Set<String> = [
@@ -46,19 +46,19 @@ extension PodSecurityChecks {
   ]
 
   private var capabilities: Violation? {
-    addedCapabilities(beyond: Self.defaultCapabilities).map {
+    describeAddedCapabilities(beyond: Self.defaultCapabilities).map {
       Violation("non-default capabilities", $0)
     }
   }
 
   /// Describes the containers that add capabilities beyond the allowed ones, or returns nil if none
   /// does.
-  func addedCapabilities(beyond allowed: Set<String>) -> String? {
-    func added(_ container: CoreV1.Container) -> [String] {
+  func describeAddedCapabilities(beyond allowed: Set<String>) -> String? {
+    func disallowedCapabilities(_ container: CoreV1.Container) -> [String] {
       (container.securityContext?.capabilities?.add ?? []).filter { !allowed.contains($0) }
     }
-    return containers { !added($0).isEmpty }.map {
-      "\($0) must not include \(Self.quoted(Self.distinct(containers.flatMap(added)))) in "
+    return describeContainers { !disallowedCapabilities($0).isEmpty }.map {
+      "\($0) must not include \(Self.quotedList(Self.sortedDistinctStrings(containers.flatMap(disallowedCapabilities)))) in "
         + "securityContext.capabilities.add"
     }
   }
@@ -72,21 +72,21 @@ extension PodSecurityChecks {
   }
 
   private var hostPaths: Violation? {
-    Self.named("volume", spec.volumes.filter { $0.hostPath != nil }.map(\.name)).map {
+    Self.describeNamedItems("volume", spec.volumes.filter { $0.hostPath != nil }.map(\.name)).map {
       Violation("hostPath volumes", $0)
     }
   }
 
   private var hostPorts: Violation? {
-    func ports(_ container: CoreV1.Container) -> [String] {
+    func usedHostPorts(_ container: CoreV1.Container) -> [String] {
       container.ports.filter { $0.hostPort != 0 }.map { String($0.hostPort) }
     }
-    let users = containers.filter { !ports($0).isEmpty }
-    let numbers = Self.distinct(users.flatMap(ports))
-    return Self.named("container", users.map(\.name)).map {
+    let users = containers.filter { !usedHostPorts($0).isEmpty }
+    let numbers = Self.sortedDistinctStrings(users.flatMap(usedHostPorts))
+    return Self.describeNamedItems("container", users.map(\.name)).map {
       Violation(
         "hostPort",
-        "\($0) \(users.count == 1 ? "uses" : "use") \(Self.plural("hostPort", numbers.count)) "
+        "\($0) \(users.count == 1 ? "uses" : "use") \(Self.pluralize("hostPort", numbers.count)) "
           + numbers.joined(separator: ", "))
     }
   }
@@ -103,44 +103,44 @@ extension PodSecurityChecks {
         + hooks.flatMap { [$0?.httpGet?.host, $0?.tcpSocket?.host] }
       return hosts.compactMap(\.self).filter { !$0.isEmpty }
     }
-    return containers { !hosts($0).isEmpty }.map {
+    return describeContainers { !hosts($0).isEmpty }.map {
       Violation(
         "probe or lifecycle host",
-        "\($0) must not set the host to \(Self.quoted(Self.distinct(containers.flatMap(hosts))))")
+        "\($0) must not set the host to \(Self.quotedList(Self.sortedDistinctStrings(containers.flatMap(hosts))))")
     }
   }
 
   /// Builds the violation for the pod or containers that set a field, or returns nil if there are
   /// none.
-  func mustNotSet(_ names: [String], _ setting: String, reason: String) -> Violation? {
+  func forbiddenSettingViolation(_ names: [String], _ setting: String, reason: String) -> Violation? {
     guard !names.isEmpty else { return nil }
     return Violation(reason, "\(names.joined(separator: " and ")) must not set \(setting)")
   }
 
   private var privileged: Violation? {
-    mustNotSet(
-      setters(of: \.privileged) { $0 == true }.names, "securityContext.privileged=true",
+    forbiddenSettingViolation(
+      findForbiddenSettings(of: \.privileged) { $0 == true }.names, "securityContext.privileged=true",
       reason: "privileged")
   }
 
   private var procMount: Violation? {
-    let (names, values) = setters(of: \.procMount) { $0 != "Default" }
-    return mustNotSet(
-      names, "securityContext.procMount to \(Self.quoted(Self.distinct(values)))",
+    let (names, values) = findForbiddenSettings(of: \.procMount) { $0 != "Default" }
+    return forbiddenSettingViolation(
+      names, "securityContext.procMount to \(Self.quotedList(Self.sortedDistinctStrings(values)))",
       reason: "procMount")
   }
 
   private var seLinux: Violation? {
     let allowed =
       ["", "container_t", "container_init_t", "container_kvm_t"]
-      + (standard.isAtLeast(31) ? ["container_engine_t"] : [])
-    let (names, values) = setters(of: \.seLinuxOptions) {
+      + (standard.isAtLeastMinorVersion(31) ? ["container_engine_t"] : [])
+    let (names, values) = findForbiddenSettings(of: \.seLinuxOptions) {
       !allowed.contains($0.type) || !$0.user.isEmpty || !$0.role.isEmpty
     }
     guard !names.isEmpty else { return nil }
-    let types = Self.distinct(values.map(\.type).filter { !allowed.contains($0) })
+    let types = Self.sortedDistinctStrings(values.map(\.type).filter { !allowed.contains($0) })
     var problems =
-      types.isEmpty ? [] : ["\(Self.plural("type", types.count)) \(Self.quoted(types))"]
+      types.isEmpty ? [] : ["\(Self.pluralize("type", types.count)) \(Self.quotedList(types))"]
     if values.contains(where: { !$0.user.isEmpty }) { problems.append("user may not be set") }
     if values.contains(where: { !$0.role.isEmpty }) { problems.append("role may not be set") }
     return Violation(
@@ -150,9 +150,9 @@ extension PodSecurityChecks {
   }
 
   var seccomp: Violation? {
-    let (names, values) = setters(of: \.seccompProfile?.type) { !Self.isConfining($0) }
-    return mustNotSet(
-      names, "securityContext.seccompProfile.type to \(Self.quoted(Self.distinct(values)))",
+    let (names, values) = findForbiddenSettings(of: \.seccompProfile?.type) { !Self.isConfiningProfileType($0) }
+    return forbiddenSettingViolation(
+      names, "securityContext.seccompProfile.type to \(Self.quotedList(Self.sortedDistinctStrings(values)))",
       reason: "seccompProfile")
   }
 
@@ -169,8 +169,8 @@ extension PodSecurityChecks {
     guard !forbidden.isEmpty else { return nil }
     return Violation(
       "seccompProfile",
-      "forbidden \(Self.plural("annotation", forbidden.count)) "
-        + forbidden.map(Self.assignment).sorted().joined(separator: ", "))
+      "forbidden \(Self.pluralize("annotation", forbidden.count)) "
+        + forbidden.map(Self.formatAnnotation).sorted().joined(separator: ", "))
   }
 
   /// The safe sysctls, each with the first minor version that allows it.
@@ -184,13 +184,13 @@ extension PodSecurityChecks {
 
   private var sysctls: Violation? {
     let names = (spec.securityContext?.sysctls ?? []).map(\.name)
-      .filter { Self.safeSysctls[$0].map(standard.isAtLeast) != true }
+      .filter { Self.safeSysctls[$0].map(standard.isAtLeastMinorVersion) != true }
     return names.isEmpty ? nil : Violation("forbidden sysctls", names.joined(separator: ", "))
   }
 
   private var hostProcess: Violation? {
-    mustNotSet(
-      setters(of: \.windowsOptions?.hostProcess) { $0 == true }.names,
+    forbiddenSettingViolation(
+      findForbiddenSettings(of: \.windowsOptions?.hostProcess) { $0 == true }.names,
       "securityContext.windowsOptions.hostProcess=true", reason: "hostProcess")
   }
 
@@ -200,7 +200,7 @@ extension PodSecurityChecks {
       return Violation(
         "host process", "pod must not use a RuntimeClass with the handler \"process\"")
     }
-    return containers { $0.image == "none" }.map {
+    return describeContainers { $0.image == "none" }.map {
       Violation("host process", "\($0) must not use the image \"none\"")
     }
   }

@@ -33,20 +33,20 @@ struct PodSecurityChecks {
   }
 
   /// Whether the standard exempts the pod from some controls, because it has a user namespace.
-  var isRelaxedForUserNamespace: Bool { spec.hostUsers == false && standard.isAtLeast(35) }
+  var isRelaxedForUserNamespace: Bool { spec.hostUsers == false && standard.isAtLeastMinorVersion(35) }
 
   /// The pod's security context, viewed as a container's so that both can be checked alike.
   var podContext: CoreV1.SecurityContext { .init(value: spec.securityContext?.value) }
 
   /// Lists the containers that meet the condition, as `containers "a", "b"`, or returns nil if none
   /// does.
-  func containers(where isForbidden: (CoreV1.Container) -> Bool) -> String? {
-    Self.named("container", containers.filter(isForbidden).map(\.name))
+  func describeContainers(where isForbidden: (CoreV1.Container) -> Bool) -> String? {
+    Self.describeNamedItems("container", containers.filter(isForbidden).map(\.name))
   }
 
   /// Finds where a field of `securityContext` has a forbidden value. The names are `pod` and
   /// `containers "a", "b"`.
-  func setters<Value>(
+  func findForbiddenSettings<Value>(
     of field: (CoreV1.SecurityContext) -> Value?, where isForbidden: (Value) -> Bool
   ) -> (names: [String], values: [Value]) {
     func forbiddenValue(_ context: CoreV1.SecurityContext?) -> Value? {
@@ -54,21 +54,21 @@ struct PodSecurityChecks {
     }
     let names = [
       forbiddenValue(podContext).map { _ in "pod" },
-      containers { forbiddenValue($0.securityContext) != nil },
+      describeContainers { forbiddenValue($0.securityContext) != nil },
     ]
     let contexts = [podContext] + containers.compactMap(\.securityContext)
     return (names.compactMap(\.self), contexts.compactMap(forbiddenValue))
   }
 
-  static func named(_ noun: String, _ names: [String]) -> String? {
-    names.isEmpty ? nil : "\(plural(noun, names.count)) \(quoted(names))"
+  static func describeNamedItems(_ noun: String, _ names: [String]) -> String? {
+    names.isEmpty ? nil : "\(pluralize(noun, names.count)) \(quotedList(names))"
   }
 
-  static func plural(_ noun: String, _ count: Int) -> String { count == 1 ? noun : noun + "s" }
+  static func pluralize(_ noun: String, _ count: Int) -> String { count == 1 ? noun : noun + "s" }
 
-  static func quoted(_ texts: [String]) -> String {
+  static func quotedList(_ texts: [String]) -> String {
     texts.map { "\"\($0)\"" }.joined(separator: ", ")
   }
 
-  static func distinct(_ values: [String]) -> [String] { Set(values).sorted() }
+  static func sortedDistinctStrings(_ values: [String]) -> [String] { Set(values).sorted() }
 }

@@ -14,7 +14,7 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
   /// The standard in the form `restricted:v1.25`.
   var description: String { "\(level):\(minorVersion.map { "v1.\($0)" } ?? "latest")" }
 
-  func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
+  func isAtLeastMinorVersion(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
 
   /// Returns the violations of a pod or pod template, in Kubernetes' order.
   func violations(of pod: CoreV1.Pod, in view: ClusterView) -> [PodSecurityChecks.Violation] {
@@ -29,7 +29,7 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
 
 /// The standard for each of the three modes, from a namespace's `pod-security.kubernetes.io/*`
 /// labels.
-struct SecurityLabels {
+struct PodSecurityLabels {
   private(set) var enforce = SecurityStandard()
   private(set) var audit = SecurityStandard()
   private(set) var warn = SecurityStandard()
@@ -47,10 +47,10 @@ struct SecurityLabels {
       labels[Self.prefix + "enforce"] = .string(DefaultPodSecurity.level(in: view).rawValue)
     }
     guard labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) }) else { return }
-    enforce = read("enforce", labels, ifInvalid: .restricted)
+    enforce = parseStandard("enforce", labels, ifInvalid: .restricted)
     let isEnforceValid = !errors.contains { $0.path.hasSuffix("enforce]") }
-    audit = read("audit", labels, ifInvalid: .privileged)
-    warn = read("warn", labels, ifInvalid: .privileged)
+    audit = parseStandard("audit", labels, ifInvalid: .privileged)
+    warn = parseStandard("warn", labels, ifInvalid: .privileged)
     // By default, the author of a workload is warned that its pods will be rejected.
     guard isEnforceValid, labels[Self.prefix + "warn"] == nil else { return }
     warn.level = enforce.level
@@ -59,7 +59,7 @@ struct SecurityLabels {
 
   var restrictsNothing: Bool { [enforce, audit, warn].allSatisfy { $0.level == .privileged } }
 
-  private mutating func read(
+  private mutating func parseStandard(
     _ mode: String, _ labels: JSONObject, ifInvalid fallback: SecurityStandard.Level
   ) -> SecurityStandard {
     var standard = SecurityStandard()
@@ -83,6 +83,6 @@ struct SecurityLabels {
     errors.append(
       FieldError(
         path: "metadata.labels[\(Self.prefix)\(label)]", type: .invalid,
-        value: GoText.value(.string(text)), detail: detail))
+        value: GoStringFormatting.goSyntax(.string(text)), detail: detail))
   }
 }

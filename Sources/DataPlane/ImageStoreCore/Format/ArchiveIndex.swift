@@ -8,13 +8,13 @@ public enum ArchiveIndex {
   public static let dockerPath = "manifest.json"
 
   /// One named image in an archive. The name is nil if the archive specifies none, or only a tag.
-  public struct Entry: Hashable, Sendable {
+  public struct ImageEntry: Hashable, Sendable {
     public let name: String?
-    public let content: Content
+    public let content: ImageContent
   }
 
-  public enum Content: Hashable, Sendable {
-    case manifest(Descriptor)
+  public enum ImageContent: Hashable, Sendable {
+    case manifest(BlobDescriptor)
     /// The values are paths within the archive.
     case files(configuration: String, layers: [String])
   }
@@ -24,38 +24,38 @@ public enum ArchiveIndex {
 
   /// Parses an OCI index. Skips entries that are not images, and images for other platforms unless
   /// there is no image for this one.
-  public static func entries(oci bytes: Bytes) throws(ImageError) -> [Entry] {
+  public static func parseEntries(oci bytes: Bytes) throws(ImageError) -> [ImageEntry] {
     let images = try (JSONValue(bytes, as: ociPath)["manifests"]?.array ?? [])
       .filter(ImageManifest.isImage)
     let native = images.filter {
-      Platform.host.rank(ofEntry: $0) ?? .max <= Platform.unspecifiedRank
+      Platform.host.compatibilityRank(ofEntry: $0) ?? .max <= Platform.unspecifiedRank
     }
     let runnable =
-      native.isEmpty ? images.filter { Platform.host.rank(ofEntry: $0) != nil } : native
+      native.isEmpty ? images.filter { Platform.host.compatibilityRank(ofEntry: $0) != nil } : native
     return try (runnable.isEmpty ? images : runnable).map { entry throws(ImageError) in
       let names = [containerdName, ociName].compactMap { entry["annotations"]?[$0]?.string }
-      return Entry(
+      return ImageEntry(
         name: names.first { $0.contains(byte: "/") || $0.contains(":") },
-        content: .manifest(try Descriptor(entry)))
+        content: .manifest(try BlobDescriptor(entry)))
     }
   }
 
-  public static func entries(docker bytes: Bytes) throws(ImageError) -> [Entry] {
+  public static func parseEntries(docker bytes: Bytes) throws(ImageError) -> [ImageEntry] {
     (try JSONValue(bytes, as: dockerPath).array ?? []).flatMap { entry in
-      let content = Content.files(
-        configuration: entry["Config"]?.string ?? "", layers: entry.strings("Layers"))
-      let names: [String?] = entry.strings("RepoTags")
-      return (names.isEmpty ? [nil] : names).map { Entry(name: $0, content: content) }
+      let content = ImageContent.files(
+        configuration: entry["Config"]?.string ?? "", layers: entry.stringArrayField("Layers"))
+      let names: [String?] = entry.stringArrayField("RepoTags")
+      return (names.isEmpty ? [nil] : names).map { ImageEntry(name: $0, content: content) }
     }
   }
 
-  public static func path(of blob: Descriptor) -> String { "blobs/sha256/" + blob.digest.hex }
+  public static func path(of blob: BlobDescriptor) -> String { "blobs/sha256/" + blob.digest.hex }
 
   /// An image to write to an archive. `blob` refers to its manifest.
-  public typealias ExportedImage = (name: ImageReference, blob: Descriptor, manifest: ImageManifest)
+  public typealias ExportedImage = (name: ImageReference, blob: BlobDescriptor, manifest: ImageManifest)
 
   /// Returns the index files that make an archive readable in both formats.
-  public static func files(for images: [ExportedImage]) -> [(path: String, contents: Bytes)] {
+  public static func indexFiles(for images: [ExportedImage]) -> [(path: String, contents: Bytes)] {
     let oci = images.map { image in
       let name = JSONValue.string(image.name.description)
       return image.blob.json(

@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 /// A reference to a blob (OCI image specification, descriptor.md).
-public struct Descriptor: Hashable, Sendable {
+public struct BlobDescriptor: Hashable, Sendable {
   public let digest: ContentDigest
   public let sizeBytes: Int64
 
@@ -17,7 +17,7 @@ public struct Descriptor: Hashable, Sendable {
   }
 
   init(_ value: JSONValue?) throws(ImageError) {
-    guard let digest = value?.digest("digest"), let size = value?["size"]?.int64,
+    guard let digest = value?.digestField("digest"), let size = value?["size"]?.int64,
       (0...Self.bytesMax).contains(size)
     else { throw .malformed("the manifest", reason: "a blob has no valid size or sha256 digest") }
     self.init(digest: digest, sizeBytes: size)

@@ -35,7 +35,7 @@ public struct ImageConfiguration: Sendable {
     if let type = document["rootfs"]?["type"]?.string, type != "layers" {
       throw .malformed(Self.subject, reason: "its rootfs.type is \(type), expected \"layers\"")
     }
-    let digests = (document["rootfs"]?.strings("diff_ids") ?? []).compactMap { ContentDigest($0) }
+    let digests = (document["rootfs"]?.stringArrayField("diff_ids") ?? []).compactMap { ContentDigest($0) }
     guard digests.count == manifest.layers.count else {
       throw .malformed(
         Self.subject, reason: "it has \(digests.count) diff_ids for \(manifest.layers.count) layers"
@@ -45,16 +45,16 @@ public struct ImageConfiguration: Sendable {
   }
 
   /// Returns the information that containers need to use a stored image.
-  public func localImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage
+  public func makeLocalImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage
   {
     let defaults = document["config"] ?? .null
     var image = LocalImage(id: stored.id.description)
     image.digestName = "\(stored.repository)@\(stored.digest)"
     image.layers = stored.diffIDs.map(layerPath)
     image.sizeBytes = stored.sizeBytes
-    image.entrypoint = defaults.strings("Entrypoint")
-    image.command = defaults.strings("Cmd")
-    image.environment = defaults.strings("Env")
+    image.entrypoint = defaults.stringArrayField("Entrypoint")
+    image.command = defaults.stringArrayField("Cmd")
+    image.environment = defaults.stringArrayField("Env")
     image.workingDirectory = defaults["WorkingDir"]?.string ?? ""
     image.user = defaults["User"]?.string ?? ""
     image.stopSignal = defaults["StopSignal"]?.string ?? ""

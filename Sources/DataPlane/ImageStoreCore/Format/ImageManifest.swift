@@ -3,15 +3,15 @@ import JSON
 
 /// The blobs of one platform's image, in OCI's format or in Docker's schema 2.
 public struct ImageManifest: Equatable, Sendable {
-  public let configuration: Descriptor
+  public let configuration: BlobDescriptor
   /// The layers, from bottom to top.
-  public let layers: [Descriptor]
+  public let layers: [BlobDescriptor]
 
   /// A parsed document: either a manifest, or an index that refers to one manifest for each
   /// platform.
-  public enum Parsed: Equatable, Sendable {
+  public enum ManifestOrIndex: Equatable, Sendable {
     case manifest(ImageManifest)
-    case index(chosen: Descriptor)
+    case index(chosen: BlobDescriptor)
   }
 
   /// The maximum number of lower layers that overlayfs supports.
@@ -29,7 +29,7 @@ public struct ImageManifest: Equatable, Sendable {
     "application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json",
   ]
 
-  public static func read(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> Parsed {
+  public static func parse(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> ManifestOrIndex {
     let subject = "the manifest"
     let document = try JSONValue(bytes, as: subject)
     guard document["schemaVersion"]?.int64 == 2 else {
@@ -59,8 +59,8 @@ public struct ImageManifest: Equatable, Sendable {
     }
     return .manifest(
       ImageManifest(
-        configuration: try Descriptor(document["config"]),
-        layers: try layers.map { layer throws(ImageError) in try Descriptor(layer) }))
+        configuration: try BlobDescriptor(document["config"]),
+        layers: try layers.map { layer throws(ImageError) in try BlobDescriptor(layer) }))
   }
 
   /// Whether an index entry is an image. Indexes may also refer to signatures, SBOMs and unknown
@@ -72,20 +72,20 @@ public struct ImageManifest: Equatable, Sendable {
 
   private static func selectManifest(
     among entries: [JSONValue], for platform: Platform
-  ) throws(ImageError) -> Descriptor {
+  ) throws(ImageError) -> BlobDescriptor {
     let entries = entries.filter(isImage)
-    let ranked = entries.compactMap { entry in platform.rank(ofEntry: entry).map { (entry, $0) } }
+    let ranked = entries.compactMap { entry in platform.compatibilityRank(ofEntry: entry).map { (entry, $0) } }
     guard let best = ranked.min(by: { $0.1 < $1.1 }) else {
       // An index lists attestations with the operating system "unknown".
       let available = entries.compactMap { $0["platform"].flatMap(Platform.init) }
       throw .wrongPlatform(
         expected: platform, available: available.filter { $0.system != "unknown" })
     }
-    return try Descriptor(best.0)
+    return try BlobDescriptor(best.0)
   }
 
   /// Writes a manifest in OCI's format.
-  public static func encode(configuration: Descriptor, layers: [(Descriptor, Compression?)])
+  public static func encode(configuration: BlobDescriptor, layers: [(BlobDescriptor, Compression?)])
     -> Bytes
   {
     let layers = layers.map { layer, compression in

@@ -5,7 +5,7 @@ import JSON
 // Extensions shared by the parsers of image names, documents and settings.
 
 extension StringProtocol where SubSequence == Substring {
-  func cut(at separator: Unicode.Scalar) -> (before: String, after: String?) {
+  func splitOnce(at separator: Unicode.Scalar) -> (before: String, after: String?) {
     guard let (before, after) = split(atFirst: separator) else { return (String(self), nil) }
     return (String(before), String(after))
   }
@@ -18,7 +18,7 @@ extension Character {
 extension URL {
   /// Returns nil unless the text is an `http` or `https` URL.
   init?(web text: String, relativeTo base: URL? = nil) {
-    guard let url = try? base?.following(text) ?? URL(text) else { return nil }
+    guard let url = try? base?.resolvingLocation(text) ?? URL(text) else { return nil }
     self = url
     guard scheme == "http" || scheme == "https" else { return nil }
   }
@@ -44,7 +44,7 @@ extension JSONValue {
   }
 
   /// Returns the strings of an array member, or an empty array if it is missing or `null`.
-  func strings(_ name: String) -> [String] { self[name]?.array?.compactMap(\.string) ?? [] }
+  func stringArrayField(_ name: String) -> [String] { self[name]?.array?.compactMap(\.string) ?? [] }
 
-  func digest(_ name: String) -> ContentDigest? { self[name]?.string.flatMap { ContentDigest($0) } }
+  func digestField(_ name: String) -> ContentDigest? { self[name]?.string.flatMap { ContentDigest($0) } }
 }

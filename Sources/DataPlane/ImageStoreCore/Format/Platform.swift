@@ -20,7 +20,7 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
   /// platform.
   ///
   /// As in containerd, amd64 falls back to 386, and arm64 to 32-bit arm.
-  func rank(of other: Platform) -> Int? {
+  func compatibilityRank(of other: Platform) -> Int? {
     guard system == other.system else { return nil }
     let version = Int(UInt8(other.variant.dropFirst().prefix { $0 != "." }) ?? 0)
     switch (architecture, other.architecture) {
@@ -33,9 +33,9 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Ranks an entry of an image index. An entry without a platform comes after the native ones.
-  func rank(ofEntry entry: JSONValue) -> Int? {
+  func compatibilityRank(ofEntry entry: JSONValue) -> Int? {
     guard let other = entry["platform"].flatMap(Platform.init) else { return Self.unspecifiedRank }
-    return rank(of: other)
+    return compatibilityRank(of: other)
   }
 
   /// Only images of a fallback architecture have a higher rank.

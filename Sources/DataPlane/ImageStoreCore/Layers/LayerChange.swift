@@ -19,13 +19,13 @@ public enum LayerChange: Equatable, Sendable {
     } else if path.name.hasPrefix(Self.prefix) {
       let name = path.name.dropFirst(Self.prefix.count)
       guard !name.isEmpty, name != ".", name != ".." else {
-        throw .tar(
+        throw .malformedTar(
           "\(path) is not a valid whiteout file (a marker for a deleted file); rebuild the image")
       }
       self = .whiteout(path.parent.appending(name))
     } else {
       guard entry.kind == .directory || !path.isRoot else {
-        throw .tar("the entry for the root path (/) is not a directory; rebuild the image")
+        throw .malformedTar("the entry for the root path (/) is not a directory; rebuild the image")
       }
       var entry = entry
       // Trusted attributes control overlayfs, and SELinux labels are those of the build host.

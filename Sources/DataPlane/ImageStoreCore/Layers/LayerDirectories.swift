@@ -4,9 +4,9 @@ import JSON
 /// The properties of an unpacked layer's directories that lstat(2) does not report.
 public struct LayerDirectories: Equatable, Sendable {
   /// The keys contain no symbolic links. A directory without a key has the default properties.
-  public let properties: [TarPath: Properties]
+  public let properties: [TarPath: DirectoryProperties]
 
-  public struct Properties: Equatable, Sendable {
+  public struct DirectoryProperties: Equatable, Sendable {
     /// Whether the tar has entries in the directory, but no entry for the directory itself.
     public var isImplicit = false
     public var isOpaque = false
@@ -17,8 +17,8 @@ public struct LayerDirectories: Equatable, Sendable {
     public init() {}
   }
 
-  public init(_ properties: [TarPath: Properties]) {
-    self.properties = properties.filter { $0.value != Properties() }
+  public init(_ properties: [TarPath: DirectoryProperties]) {
+    self.properties = properties.filter { $0.value != DirectoryProperties() }
   }
 
   public init(decoding bytes: Bytes, file: String) throws(ImageError) {
@@ -30,14 +30,14 @@ public struct LayerDirectories: Equatable, Sendable {
       throw damaged
     }
     guard let records = document.array else { throw damaged }
-    var all: [TarPath: Properties] = [:]
+    var all: [TarPath: DirectoryProperties] = [:]
     for record in records {
       guard let path = record["path"]?.string.flatMap(Base64.decode) else { throw damaged }
-      var found = Properties()
+      var found = DirectoryProperties()
       found.isImplicit = record["implicit"]?.bool == true
       found.isOpaque = record["opaque"]?.bool == true
       found.hasWhiteouts = record["whiteouts"]?.bool == true
-      let (names, values) = (record.strings("names"), record.strings("values"))
+      let (names, values) = (record.stringArrayField("names"), record.stringArrayField("values"))
       for (name, value) in zip(names.map(Base64.decode), values.map(Base64.decode)) {
         guard let name, let value else { throw damaged }
         found.attributes[name] = value
@@ -47,7 +47,7 @@ public struct LayerDirectories: Equatable, Sendable {
     properties = all
   }
 
-  public subscript(path: TarPath) -> Properties { properties[path] ?? Properties() }
+  public subscript(path: TarPath) -> DirectoryProperties { properties[path] ?? DirectoryProperties() }
 
   public var encoded: Bytes {
     let records = properties.keys.sorted().map { path -> JSONValue in

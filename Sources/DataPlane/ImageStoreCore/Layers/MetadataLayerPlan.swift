@@ -31,7 +31,7 @@ public struct MetadataLayerPlan {
   private static let setGroupID: UInt32 = 0o2000
 
   /// Returns the entries of the metadata layer, parents first. Most images need none.
-  public static func entries(
+  public static func computeEntries(
     for layers: [LayerDirectories], lookUp: @escaping LookUp
   ) throws -> [TarEntry] {
     var plan = MetadataLayerPlan(
@@ -39,7 +39,7 @@ public struct MetadataLayerPlan {
       merged: [.root: layers.indices.reversed()])
     for layer in layers.indices.dropFirst() {
       let implicit = layers[layer].properties.filter { $0.value.isImplicit }
-      for path in implicit.keys.sorted() { try plan.inherit(path, in: layer) }
+      for path in implicit.keys.sorted() { try plan.inheritDirectoryMetadata(path, in: layer) }
     }
     var entries: [TarPath: TarEntry] = [:]
     for layer in layers.indices {
@@ -47,10 +47,10 @@ public struct MetadataLayerPlan {
       // containerd creates no whiteouts in the lowest layer.
       let listed = layer == 0 ? layers[0].properties.filter { $0.value.hasWhiteouts } : [:]
       for path in Array(plan.inherited[layer].keys) + Array(listed.keys) {
-        guard try plan.mergedLayers(of: path).first == layer else { continue }
+        guard try plan.mergedLayerIndexes(of: path).first == layer else { continue }
         var next = path
         while !next.isRoot, entries[next] == nil, let top = plan.merged[next]?.first {
-          entries[next] = try plan.directory(next, in: top)
+          entries[next] = try plan.directoryEntry(next, in: top)
           next = next.parent
         }
       }
@@ -59,8 +59,8 @@ public struct MetadataLayerPlan {
   }
 
   /// Computes the metadata of an implicit directory. That of its parent is already known.
-  private mutating func inherit(_ path: TarPath, in layer: Int) throws {
-    guard let onDisk = try directory(path, in: layer) else { return }
+  private mutating func inheritDirectoryMetadata(_ path: TarPath, in layer: Int) throws {
+    guard let onDisk = try directoryEntry(path, in: layer) else { return }
     var result = onDisk
     // mkdir(2) takes the group from a parent that has the set-group-ID bit.
     if let parent = inherited[layer][path.parent], parent.mode & Self.setGroupID != 0 {
@@ -78,7 +78,7 @@ public struct MetadataLayerPlan {
     if result != onDisk { inherited[layer][path] = result }
   }
 
-  private func directory(_ path: TarPath, in layer: Int) throws -> TarEntry? {
+  private func directoryEntry(_ path: TarPath, in layer: Int) throws -> TarEntry? {
     guard case .directory(let entry) = try lookUp(layer, path, false) else { return nil }
     return addingMetadata(entry, in: layer)
   }
@@ -91,7 +91,7 @@ public struct MetadataLayerPlan {
   }
 
   /// Looks up a path as overlayfs does. The result is empty unless a container sees a directory.
-  private mutating func mergedLayers(of path: TarPath) throws -> [Int] {
+  private mutating func mergedLayerIndexes(of path: TarPath) throws -> [Int] {
     var unknown: [TarPath] = []
     var known = path
     while merged[known] == nil {

@@ -10,7 +10,7 @@ public enum ClusterRegistry {
 
   /// Returns an image's name in the cluster's registry: `app:1` becomes `NAME/app:1`. Throws if the
   /// image has no tag, or names another registry, which may be where the user meant to push.
-  public static func name(for image: ImageReference) throws(ImageError) -> ImageReference {
+  public static func qualifiedName(for image: ImageReference) throws(ImageError) -> ImageReference {
     guard case .tag(let tag) = image.version,
       [name, ImageReference.dockerHub].contains(image.registry)
     else {

@@ -23,14 +23,14 @@ public struct CredentialProvider: Sendable {
   private static let versions = ["v1", "v1beta1", "v1alpha1"]
 
   /// Parses the providers of a `CredentialProviderConfig` in YAML or JSON.
-  public static func all(in text: Bytes, file: String) throws(ImageError) -> [CredentialProvider] {
+  public static func parseProviders(in text: Bytes, file: String) throws(ImageError) -> [CredentialProvider] {
     do {
       let root = Setting(try YAMLDocument.documents(in: text).first?.value)
-      try root.allow("apiVersion", "kind", "providers")
-      _ = try root["kind"].oneOf(["CredentialProviderConfig"])
-      _ = try root["apiVersion"].oneOf(versions.map { "kubelet.config.k8s.io/" + $0 })
+      try root.rejectKeysOtherThan("apiVersion", "kind", "providers")
+      _ = try root["kind"].parseChoice(["CredentialProviderConfig"])
+      _ = try root["apiVersion"].parseChoice(versions.map { "kubelet.config.k8s.io/" + $0 })
       let providers = try root["providers"].list().map(CredentialProvider.init)
-      guard !providers.isEmpty else { throw root["providers"].expected("a non-empty list") }
+      guard !providers.isEmpty else { throw root["providers"].expectationError("a non-empty list") }
       return providers
     } catch {
       throw .settings(file: file, reason: "\(error)")
@@ -38,29 +38,29 @@ public struct CredentialProvider: Sendable {
   }
 
   private init(_ setting: Setting) throws(SettingError) {
-    try setting.allow("name", "matchImages", "defaultCacheDuration", "apiVersion", "args", "env")
+    try setting.rejectKeysOtherThan("name", "matchImages", "defaultCacheDuration", "apiVersion", "args", "env")
     name = try setting["name"].string()
     guard !["", ".", ".."].contains(name), !name.contains(byte: "/") else {
-      throw setting["name"].expected("the file name of an executable, without a directory")
+      throw setting["name"].expectationError("the file name of an executable, without a directory")
     }
-    patterns = try setting["matchImages"].strings().map(PullSecrets.normalized)
-    guard !patterns.isEmpty else { throw setting["matchImages"].expected("a non-empty list") }
-    apiVersion = try setting["apiVersion"].oneOf(
+    patterns = try setting["matchImages"].strings().map(PullSecrets.normalizedRegistryKey)
+    guard !patterns.isEmpty else { throw setting["matchImages"].expectationError("a non-empty list") }
+    apiVersion = try setting["apiVersion"].parseChoice(
       Self.versions.map { "credentialprovider.kubelet.k8s.io/" + $0 })
-    defaultCacheDuration = try setting["defaultCacheDuration"].duration()
+    defaultCacheDuration = try setting["defaultCacheDuration"].parseDuration()
     arguments = try setting["args"].strings()
     environment = try setting["env"].list().map { variable throws(SettingError) in
-      try variable.allow("name", "value")
+      try variable.rejectKeysOtherThan("name", "value")
       return try variable["name"].string() + "=" + (variable["value"].ifPresent?.string() ?? "")
     }
   }
 
   public func matches(_ image: ImageReference) -> Bool {
-    patterns.contains { PullSecrets.key($0, matches: image.repository) }
+    patterns.contains { PullSecrets.registryKey($0, matches: image.repository) }
   }
 
   /// Returns the provider's standard input. Like the kubelet, it omits the tag and the digest.
-  public func request(for image: ImageReference) -> Bytes {
+  public func encodeRequest(for image: ImageReference) -> Bytes {
     let request: JSONValue = [
       "kind": "CredentialProviderRequest", "apiVersion": .string(apiVersion),
       "image": .string(image.repository),
@@ -69,24 +69,24 @@ public struct CredentialProvider: Sendable {
   }
 
   /// Parses the provider's standard output. Errors do not repeat it, since it contains passwords.
-  public func response(_ output: Bytes, for image: ImageReference) throws(ImageError) -> Response {
+  public func parseResponse(_ output: Bytes, for image: ImageReference) throws(ImageError) -> Response {
     let root = Setting(JSONValue(lenient: output))
     guard root.value.object != nil else {
       throw .malformed("the response", reason: "it is not a JSON object")
     }
     do throws(SettingError) {
-      _ = try root["kind"].oneOf(["CredentialProviderResponse"])
-      _ = try root["apiVersion"].oneOf([apiVersion])
+      _ = try root["kind"].parseChoice(["CredentialProviderResponse"])
+      _ = try root["apiVersion"].parseChoice([apiVersion])
       _ = try root["auth"].keys()
       let key: CredentialCache.Key =
-        switch try root["cacheKeyType"].oneOf(["Image", "Registry", "Global"]) {
+        switch try root["cacheKeyType"].parseChoice(["Image", "Registry", "Global"]) {
         case "Image": .image(image.repository)
         case "Registry": .registry(image.registry)
         default: .global
         }
       return try Response(
         secrets: PullSecrets(documents: [root["auth"].value]), cacheKey: key,
-        cacheDuration: root["cacheDuration"].ifPresent?.duration() ?? defaultCacheDuration)
+        cacheDuration: root["cacheDuration"].ifPresent?.parseDuration() ?? defaultCacheDuration)
     } catch {
       throw .malformed("the response", reason: error.description)
     }
@@ -128,12 +128,12 @@ public struct ProvidedCredentials: Sendable {
 }
 
 extension Setting {
-  fileprivate func oneOf(_ choices: [String]) throws(Failure) -> String {
-    try read(choices.joined(separator: " or ")) { value in choices.first { $0 == value.string } }
+  fileprivate func parseChoice(_ choices: [String]) throws(Failure) -> String {
+    try convertValue(choices.joined(separator: " or ")) { value in choices.first { $0 == value.string } }
   }
 
-  fileprivate func duration() throws(Failure) -> Duration {
-    try read("a duration such as 10m") { value -> Duration? in
+  fileprivate func parseDuration() throws(Failure) -> Duration {
+    try convertValue("a duration such as 10m") { value -> Duration? in
       guard let text = value.string, let time = Duration(goText: text), time >= .zero else {
         return nil
       }

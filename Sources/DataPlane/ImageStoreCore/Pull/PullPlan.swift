@@ -3,12 +3,12 @@ import HTTP
 /// The order in which a pull tries endpoints and credentials. At each endpoint it tries the pod's
 /// secrets, then those of credential providers, and then the one in `registries.yaml` or none.
 public struct PullPlan: Sendable {
-  private var routes: [Route] = []
+  private var routes: [EndpointWithCredential] = []
   private var failures: [ImageError.EndpointFailure] = []
   private let providerErrors: [String]
 
   /// One endpoint with one credential.
-  public struct Route: Equatable, Sendable {
+  public struct EndpointWithCredential: Equatable, Sendable {
     public let name: ImageReference
     public let endpoint: RegistryEndpoint
     /// The repository's path at this endpoint, after `rewrite` rules.
@@ -27,21 +27,21 @@ public struct PullPlan: Sendable {
     providerErrors = provided.errors
     let endpoints = settings.endpoints(of: name.registry)
     for endpoint in endpoints {
-      let path = settings.path(of: name, at: endpoint)
-      func route(_ credential: RegistryCredential?, isSecret: Bool = false) -> Route {
-        Route(
+      let path = settings.repositoryPath(of: name, at: endpoint)
+      func makeRoute(_ credential: RegistryCredential?, isSecret: Bool = false) -> EndpointWithCredential {
+        EndpointWithCredential(
           name: name, endpoint: endpoint, path: path, secret: isSecret ? credential : nil,
           credential: credential, hasFallback: endpoint != endpoints.last)
       }
       let names = [name.repository] + [name.path, path].map { endpoint.url.authority + "/" + $0 }
-      routes += secrets.credentials(for: names).map { route($0, isSecret: true) }
-      routes += provided.secrets.flatMap { $0.credentials(for: names) }.map { route($0) }
-      routes.append(route(settings.server(at: endpoint.url).credential))
+      routes += secrets.credentials(for: names).map { makeRoute($0, isSecret: true) }
+      routes += provided.secrets.flatMap { $0.credentials(for: names) }.map { makeRoute($0) }
+      routes.append(makeRoute(settings.serverSettings(at: endpoint.url).credential))
     }
     precondition(!routes.isEmpty, "every registry has an endpoint")
   }
 
-  public var route: Route { routes[0] }
+  public var route: EndpointWithCredential { routes[0] }
 
   /// Advances to the next route that may succeed. If none is left, throws an error that lists the
   /// failure of each endpoint.

@@ -16,7 +16,7 @@ public struct PullSecrets: Sendable {
     // In descending order, a longer path comes before its prefix, and a literal name before a
     // wildcard.
     entries = members.compactMap { member in
-      RegistryCredential(member.value).map { (key: Self.normalized(member.name), credential: $0) }
+      RegistryCredential(member.value).map { (key: Self.normalizedRegistryKey(member.name), credential: $0) }
     }.sorted { $0.key > $1.key }
   }
 
@@ -25,24 +25,24 @@ public struct PullSecrets: Sendable {
   /// The credentials to try for any of these names of a repository, the most specific first.
   func credentials(for repositories: [String]) -> [RegistryCredential] {
     var seen: Set<RegistryCredential> = []
-    return entries.filter { entry in repositories.contains { Self.key(entry.key, matches: $0) } }
+    return entries.filter { entry in repositories.contains { Self.registryKey(entry.key, matches: $0) } }
       .map(\.credential).filter { seen.insert($0).inserted }
   }
 
   /// Turns `https://index.docker.io/v1/` into `docker.io/`.
-  static func normalized(_ key: String) -> String {
+  static func normalizedRegistryKey(_ key: String) -> String {
     let scheme = ["https://", "http://"].first(where: key.hasPrefix) ?? ""
-    let (host, rest) = key.dropFirst(scheme.count).cut(at: "/")
+    let (host, rest) = key.dropFirst(scheme.count).splitOnce(at: "/")
     let path = rest ?? ""
     let version = ["v1/", "v2/"].first(where: path.hasPrefix) ?? ""
-    return ImageReference.canonical(registry: host) + "/" + path.dropFirst(version.count)
+    return ImageReference.canonicalHost(registry: host) + "/" + path.dropFirst(version.count)
   }
 
   /// Whether a key matches a repository: the ports are equal, the host labels match pairwise, and
   /// the key's path is a prefix.
-  static func key(_ key: String, matches repository: String) -> Bool {
-    let (pattern, name) = (key.cut(at: "/"), repository.cut(at: "/"))
-    let (patternHost, host) = (pattern.before.cut(at: ":"), name.before.cut(at: ":"))
+  static func registryKey(_ key: String, matches repository: String) -> Bool {
+    let (pattern, name) = (key.splitOnce(at: "/"), repository.splitOnce(at: "/"))
+    let (patternHost, host) = (pattern.before.splitOnce(at: ":"), name.before.splitOnce(at: ":"))
     let globs = patternHost.before.split(byte: ".")
     let labels = host.before.split(byte: ".")
     return patternHost.after == host.after && (name.after ?? "").hasPrefix(pattern.after ?? "")

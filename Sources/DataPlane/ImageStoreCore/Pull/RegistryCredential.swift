@@ -13,18 +13,18 @@ public enum RegistryCredential: Hashable, Sendable {
   /// Reads an entry of a Docker `config.json`, of `registries.yaml`, or of a credential provider.
   init?(_ value: JSONValue) {
     // YAML reads an unquoted password such as 123456 as a number.
-    func field(_ names: String...) -> String? {
+    func firstFieldValue(_ names: String...) -> String? {
       guard let member = names.compactMap({ value[$0] }).first else { return nil }
       if case .number(let number) = member { return number.text }
       return member.string
     }
-    if let token = field("identity_token", "identitytoken"), !token.isEmpty {
+    if let token = firstFieldValue("identity_token", "identitytoken"), !token.isEmpty {
       self = .identityToken(token)
-    } else if let pair = field("auth").flatMap(Self.decode), !pair.isEmpty {
+    } else if let pair = firstFieldValue("auth").flatMap(Self.decodeBase64), !pair.isEmpty {
       self = .password(authorization: "Basic " + Base64.encode(pair))
-    } else if let user = field("username"), let password = field("password") {
+    } else if let user = firstFieldValue("username"), let password = firstFieldValue("password") {
       self = .password(authorization: "Basic " + Base64.encode(Bytes("\(user):\(password)")))
-    } else if let token = field("token", "registrytoken"), Self.isToken(token) {
+    } else if let token = firstFieldValue("token", "registrytoken"), Self.isValidToken(token) {
       self = .bearerToken(token)
     } else {
       return nil
@@ -44,12 +44,12 @@ public enum RegistryCredential: Hashable, Sendable {
     }
   }
 
-  static func isToken(_ text: String) -> Bool {
+  static func isValidToken(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
   }
 
   /// Kubernetes accepts line breaks in Base64, and does not require padding.
-  private static func decode(_ text: String) -> Bytes? {
+  private static func decodeBase64(_ text: String) -> Bytes? {
     let digits = text.filter { !$0.isWhitespace }
     return Base64.decode(digits + String(repeating: "=", count: -digits.count & 3))
   }

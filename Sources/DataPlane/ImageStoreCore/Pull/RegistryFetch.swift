@@ -10,7 +10,7 @@ import JSON
 /// specification, "Pulling"). The caller sends each `request` and reports the result.
 public struct RegistryFetch: Sendable {
   private var url: URL
-  private let route: PullPlan.Route
+  private let route: PullPlan.EndpointWithCredential
   private let resource: Resource
   private let isHead: Bool
   private let resourceURL: URL
@@ -30,7 +30,7 @@ public struct RegistryFetch: Sendable {
   private var storedBytes: Int64 = 0
 
   public enum Resource: Equatable, Sendable, CustomStringConvertible {
-    case manifest(ImageReference.Version)
+    case manifest(ImageReference.TagOrDigest)
     case blob(ContentDigest)
 
     public var description: String {
@@ -54,7 +54,7 @@ public struct RegistryFetch: Sendable {
 
   /// With `isHead`, only the header fields of the resource are requested.
   public init(
-    _ resource: Resource, on route: PullPlan.Route, authorization: String?, isHead: Bool = false
+    _ resource: Resource, on route: PullPlan.EndpointWithCredential, authorization: String?, isHead: Bool = false
   ) throws(ImageError) {
     guard ImageReference.isRepositoryPath(route.path) else {
       throw .invalidName(route.path, reason: "check the rewrite rules in registries.yaml")
@@ -84,16 +84,16 @@ public struct RegistryFetch: Sendable {
 
   /// The `Authorization` value that the endpoint has accepted. Later fetches can start with it.
   public var authorization: String? {
-    challengeURL.hasOrigin(of: resourceURL) ? authorizationHeader : nil
+    challengeURL.hasSameOrigin(of: resourceURL) ? authorizationHeader : nil
   }
 
   /// Returns the next request. `storedBytes` is the amount of content that the caller already has.
-  public mutating func request(storedBytes: Int64) -> Request {
+  public mutating func nextRequest(storedBytes: Int64) -> Request {
     self.storedBytes = storedBytes
     var request = Request(
       method: "GET", url: url, fields: ["user-agent": Bytes("keelson/" + ProductVersion.text)])
     // Credentials are never sent to another scheme, host or port after a redirect.
-    let isSameOrigin = url.hasOrigin(of: realm ?? challengeURL)
+    let isSameOrigin = url.hasSameOrigin(of: realm ?? challengeURL)
     if isSameOrigin, let value = realm == nil ? authorizationHeader : credential?.basic {
       request.fields.append("authorization", Bytes(value))
     }
@@ -122,7 +122,7 @@ public struct RegistryFetch: Sendable {
   }
 
   /// Handles a response without content. Returns the delay before the next request, or throws.
-  public mutating func received(
+  public mutating func handleResponse(
     _ status: StatusCode, _ fields: HeaderFields, body: Bytes, now: WallTime
   ) throws(ImageError) -> Duration {
     let document = JSONValue(lenient: body)
@@ -132,11 +132,11 @@ public struct RegistryFetch: Sendable {
       return .zero
     case 301, 302, 303, 307, 308:
       redirects += 1
-      guard redirects <= Self.redirectsMax else { throw failure("too many redirects") }
-      try redirect(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
+      guard redirects <= Self.redirectsMax else { throw makeConnectionError("too many redirects") }
+      try followRedirect(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
       return .zero
     case 401 where !wasChallenged:
-      if try respond(to: fields.values(of: "www-authenticate")) { return .zero }
+      if try prepareChallengeResponse(to: fields.values(of: "www-authenticate")) { return .zero }
     default: break
     }
     let retryAfter = RetryPolicy.retryAfter(fields, now: now)
@@ -159,7 +159,7 @@ public struct RegistryFetch: Sendable {
 
   /// Handles a failed connection, after which the caller has `storedBytes` of the content. Returns
   /// the delay before the next request, or throws `error`.
-  public mutating func connectionFailed(
+  public mutating func handleConnectionFailure(
     _ error: ImageError, isTemporary: Bool, storedBytes: Int64
   ) throws(ImageError) -> Duration {
     restart()
@@ -175,12 +175,12 @@ public struct RegistryFetch: Sendable {
   /// Names the current request in messages. It omits the query, which may contain a signature.
   public var subject: String {
     if realm != nil { return "requesting an access token from \(url.authority)" }
-    return resource.description + (url.hasOrigin(of: resourceURL) ? "" : " at \(url.authority)")
+    return resource.description + (url.hasSameOrigin(of: resourceURL) ? "" : " at \(url.authority)")
   }
 
   /// Whether a GET may succeed after a HEAD has failed with this error. Some registries do not
   /// implement HEAD.
-  public static func retriesWithGet(after error: ImageError) -> Bool {
+  public static func shouldRetryWithGet(after error: ImageError) -> Bool {
     guard case .rejected(_, let status, _) = error else { return false }
     return status != 401 && !RetryPolicy.isTemporary(StatusCode(rawValue: status))
   }
@@ -194,7 +194,7 @@ public struct RegistryFetch: Sendable {
 
   /// The route's credential. The target of a redirect never gets it, even after a challenge.
   private var credential: RegistryCredential? {
-    challengeURL.hasOrigin(of: resourceURL) ? route.credential : nil
+    challengeURL.hasSameOrigin(of: resourceURL) ? route.credential : nil
   }
 
   /// Starts again at the endpoint, because the token and a signed redirect may have expired.
@@ -202,12 +202,12 @@ public struct RegistryFetch: Sendable {
     (url, realm, wasChallenged, redirects) = (resourceURL, nil, false, 0)
   }
 
-  private mutating func redirect(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
+  private mutating func followRedirect(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
     guard !location.isEmpty, let next = URL(web: location, relativeTo: url) else {
-      throw failure("the server redirected to an invalid URL")
+      throw makeConnectionError("the server redirected to an invalid URL")
     }
     guard next.scheme == "https" || url.scheme == "http" || allowsHTTP else {
-      throw failure(
+      throw makeConnectionError(
         "refusing to follow a redirect from HTTPS to http://\(next.authority), "
           + "which is not encrypted")
     }
@@ -215,14 +215,14 @@ public struct RegistryFetch: Sendable {
   }
 
   /// Prepares the request that satisfies a challenge. Returns false if there is none.
-  private mutating func respond(to fields: [Bytes]) throws(ImageError) -> Bool {
+  private mutating func prepareChallengeResponse(to fields: [Bytes]) throws(ImageError) -> Bool {
     (wasChallenged, challengeURL, authorizationHeader) = (true, url, nil)
-    let challenges = fields.flatMap { Challenge.parseAll(in: $0.name) }
+    let challenges = fields.flatMap { AuthenticationChallenge.parseAll(in: $0.name) }
     if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
       if case .bearerToken(let token)? = credential {
         authorizationHeader = "Bearer " + token
       } else {
-        try requestToken(bearer)
+        try prepareTokenRequest(bearer)
       }
       return true
     }
@@ -230,42 +230,42 @@ public struct RegistryFetch: Sendable {
     return authorizationHeader != nil && challenges.contains { $0.scheme == "basic" }
   }
 
-  private mutating func requestToken(_ challenge: Challenge) throws(ImageError) {
+  private mutating func prepareTokenRequest(_ challenge: AuthenticationChallenge) throws(ImageError) {
     guard let realmURL = challenge.parameters["realm"] else {
-      throw failure("the server requires a token but did not specify the token service URL (realm)")
+      throw makeConnectionError("the server requires a token but did not specify the token service URL (realm)")
     }
     let scopes = challenge.parameters["scope"] ?? "repository:\(route.path):pull"
     let service = challenge.parameters["service"].map { [("service", $0)] } ?? []
-    func encoded(_ pairs: [(String, String)]) -> String {
+    func formEncoded(_ pairs: [(String, String)]) -> String {
       pairs.map { $0.0 + "=" + PercentEncoding.encoded($0.1) }.joined(separator: "&")
     }
     if case .identityToken(let token)? = credential {
       // OAuth 2.0 refresh token grant (RFC 6749 §6).
       let grant = [("grant_type", "refresh_token"), ("refresh_token", token)]
-      tokenForm = encoded(grant + [("client_id", "keelson"), ("scope", scopes)] + service)
-      try redirect(to: realmURL)
+      tokenForm = formEncoded(grant + [("client_id", "keelson"), ("scope", scopes)] + service)
+      try followRedirect(to: realmURL)
     } else {
       tokenForm = nil
-      let query = encoded(scopes.split(byte: " ").map { ("scope", String($0)) } + service)
-      try redirect(to: realmURL + (realmURL.contains("?") ? "&" : "?") + query)
+      let query = formEncoded(scopes.split(byte: " ").map { ("scope", String($0)) } + service)
+      try followRedirect(to: realmURL + (realmURL.contains("?") ? "&" : "?") + query)
     }
     realm = url
   }
 
   private mutating func storeToken(from response: JSONValue) throws(ImageError) {
     let tokens = ["token", "access_token"].compactMap { response[$0]?.string }
-    guard let token = tokens.first(where: { !$0.isEmpty }), RegistryCredential.isToken(token)
-    else { throw failure("the response does not contain a token") }
+    guard let token = tokens.first(where: { !$0.isEmpty }), RegistryCredential.isValidToken(token)
+    else { throw makeConnectionError("the response does not contain a token") }
     (authorizationHeader, realm, url) = ("Bearer " + token, nil, challengeURL)
   }
 
-  private func failure(_ reason: String) -> ImageError {
+  private func makeConnectionError(_ reason: String) -> ImageError {
     .connection(subject: subject, reason: reason)
   }
 }
 
 extension URL {
-  fileprivate func hasOrigin(of other: URL) -> Bool {
+  fileprivate func hasSameOrigin(of other: URL) -> Bool {
     scheme == other.scheme && host == other.host && effectivePort == other.effectivePort
   }
 }

@@ -16,13 +16,13 @@ public struct RegistryEndpoint: Equatable, Sendable, CustomStringConvertible {
 public struct RegistrySettings: Sendable {
   /// A request fails if the server sends no data for this long.
   public private(set) var stallTimeout = Duration.seconds(60)
-  public var proxies = HTTPProxies()
+  public var proxies = HTTPProxySettings()
   private var mirrors: [String: Mirror] = [:]
-  private var servers: [String: Server] = [:]
+  private var servers: [String: ServerSettings] = [:]
   private var isMirrorsOnly = false
   private var clusterRegistry: URL?
 
-  public struct TLS: Hashable, Sendable {
+  public struct TLSOptions: Hashable, Sendable {
     public var trustedFile: String?
     public var includesSystemRoots = true
     public var certificateFile: String?
@@ -31,9 +31,9 @@ public struct RegistrySettings: Sendable {
   }
 
   /// The settings for one host and port.
-  struct Server: Hashable, Sendable {
+  struct ServerSettings: Hashable, Sendable {
     var credential: RegistryCredential?
-    var tls: TLS?
+    var tls: TLSOptions?
   }
 
   private struct Mirror {
@@ -51,7 +51,7 @@ public struct RegistrySettings: Sendable {
     var options = YAMLOptions()
     options.dialect = .compose
     do {
-      try read(
+      try readSettings(
         Setting(YAMLDocument.documents(in: text).first?.value),
         verbatim: Setting(YAMLDocument.documents(in: text, options: options).first?.value))
     } catch {
@@ -65,22 +65,22 @@ public struct RegistrySettings: Sendable {
   ) {
     let authority = "\(ClusterRegistry.address):\(ClusterRegistry.pullPort)"
     clusterRegistry = URL(web: "https://" + authority)
-    servers[authority] = Server(
-      tls: TLS(
+    servers[authority] = ServerSettings(
+      tls: TLSOptions(
         trustedFile: trustedFile, includesSystemRoots: false, certificateFile: certificateFile,
         keyFile: keyFile))
   }
 
   /// Returns the TLS settings for a request during a pull from `endpoint`. A token service or the
   /// target of a redirect uses the endpoint's settings, unless it has settings of its own.
-  public func tls(for url: URL, from endpoint: RegistryEndpoint) -> TLS {
-    if let own = servers[Self.key(url.authority)] { return own.tls ?? TLS() }
-    let inherited = endpoint.url == clusterRegistry ? nil : server(at: endpoint.url).tls
-    return inherited ?? servers["*"]?.tls ?? TLS()
+  public func tlsOptions(for url: URL, from endpoint: RegistryEndpoint) -> TLSOptions {
+    if let own = servers[Self.canonicalHostPort(url.authority)] { return own.tls ?? TLSOptions() }
+    let inherited = endpoint.url == clusterRegistry ? nil : serverSettings(at: endpoint.url).tls
+    return inherited ?? servers["*"]?.tls ?? TLSOptions()
   }
 
-  func server(at url: URL) -> Server {
-    servers[Self.key(url.authority)] ?? servers["*"] ?? Server()
+  func serverSettings(at url: URL) -> ServerSettings {
+    servers[Self.canonicalHostPort(url.authority)] ?? servers["*"] ?? ServerSettings()
   }
 
   /// Returns the registry's mirrors and then the registry itself, in the order to try them.
@@ -98,7 +98,7 @@ public struct RegistrySettings: Sendable {
 
   /// Returns the repository's path at an endpoint. As in k3s, `rewrite` applies only to listed
   /// endpoints, and only the first rule that changes the path is used.
-  func path(of name: ImageReference, at endpoint: RegistryEndpoint) -> String {
+  func repositoryPath(of name: ImageReference, at endpoint: RegistryEndpoint) -> String {
     let mirror = mirror(of: name.registry)
     guard mirror.urls.contains(endpoint.url) else { return name.path }
     let path = mirror.rewrites.map { $0.pattern.replacingMatches(in: name.path, with: $0.template) }
@@ -119,8 +119,8 @@ public struct RegistrySettings: Sendable {
   }
 
   /// Returns the canonical `host:port` for a key in the file, which may also be a URL.
-  private static func key(_ name: String) -> String {
-    name == "_default" ? "*" : ImageReference.canonical(registry: URL(web: name)?.authority ?? name)
+  private static func canonicalHostPort(_ name: String) -> String {
+    name == "_default" ? "*" : ImageReference.canonicalHost(registry: URL(web: name)?.authority ?? name)
   }
 }
 
@@ -128,36 +128,36 @@ public struct RegistrySettings: Sendable {
 
 extension RegistrySettings {
   /// `verbatim` is the same document, in which unquoted values keep their spelling.
-  private mutating func read(_ root: Setting, verbatim: Setting) throws(SettingError) {
-    try root.allow(
+  private mutating func readSettings(_ root: Setting, verbatim: Setting) throws(SettingError) {
+    try root.rejectKeysOtherThan(
       "mirrors", "configs", "auths", "disable-default-registry-endpoint", "stall-timeout")
     isMirrorsOnly = try root["disable-default-registry-endpoint"].ifPresent?.bool() ?? false
     if let text = try root["stall-timeout"].ifPresent?.string() {
       guard let time = Duration(goText: text), time > .zero, time <= .seconds(3600) else {
-        throw root["stall-timeout"].expected("a duration such as 30s, at most 1h")
+        throw root["stall-timeout"].expectationError("a duration such as 30s, at most 1h")
       }
       stallTimeout = time
     }
     for name in try root["mirrors"].keys() {
-      mirrors[Self.key(name)] = try Self.readMirror(root["mirrors"][name])
+      mirrors[Self.canonicalHostPort(name)] = try Self.readMirror(root["mirrors"][name])
     }
     for name in try root["configs"].keys() {
-      try root["configs"][name].allow("auth", "tls")
-      servers[Self.key(name)] = try Server(
+      try root["configs"][name].rejectKeysOtherThan("auth", "tls")
+      servers[Self.canonicalHostPort(name)] = try ServerSettings(
         credential: Self.readCredential(verbatim["configs"][name]["auth"]),
         tls: Self.readTLS(root["configs"][name]["tls"]))
     }
     // `auths` is the deprecated form of `configs.*.auth`.
     for name in try root["auths"].keys() {
       let credential = try Self.readCredential(verbatim["auths"][name])
-      var server = servers[Self.key(name)] ?? Server(tls: servers["*"]?.tls)
+      var server = servers[Self.canonicalHostPort(name)] ?? ServerSettings(tls: servers["*"]?.tls)
       server.credential = server.credential ?? credential
-      servers[Self.key(name)] = server
+      servers[Self.canonicalHostPort(name)] = server
     }
   }
 
   private static func readMirror(_ setting: Setting) throws(SettingError) -> Mirror {
-    try setting.allow("endpoint", "rewrite")
+    try setting.rejectKeysOtherThan("endpoint", "rewrite")
     var mirror = Mirror()
     for endpoint in try setting["endpoint"].list() {
       let found = urls(of: endpoint.value.string ?? "")
@@ -184,22 +184,22 @@ extension RegistrySettings {
 
   private static func readCredential(_ auth: Setting) throws(SettingError) -> RegistryCredential? {
     // Entries that are copied from Docker's configuration can have an email, which is unused.
-    try auth.allow(
+    try auth.rejectKeysOtherThan(
       "username", "password", "auth", "identity_token", "identitytoken", "token", "email")
     // Templates often leave all fields empty.
     if auth.names.allSatisfy({ !auth[$0].isPresent || auth[$0].value == "" }) { return nil }
-    return try auth.read(
+    return try auth.convertValue(
       "username and password as strings, or auth, identity_token or token", RegistryCredential.init)
   }
 
-  private static func readTLS(_ setting: Setting) throws(SettingError) -> TLS? {
-    try setting.allow("ca_file", "cert_file", "key_file", "insecure_skip_verify")
+  private static func readTLS(_ setting: Setting) throws(SettingError) -> TLSOptions? {
+    try setting.rejectKeysOtherThan("ca_file", "cert_file", "key_file", "insecure_skip_verify")
     guard setting.isPresent else { return nil }
-    func file(_ name: String) throws(SettingError) -> String? {
+    func optionalFilePath(_ name: String) throws(SettingError) -> String? {
       try setting[name].value == "" ? nil : setting[name].ifPresent?.string()
     }
-    let tls = try TLS(
-      trustedFile: file("ca_file"), certificateFile: file("cert_file"), keyFile: file("key_file"),
+    let tls = try TLSOptions(
+      trustedFile: optionalFilePath("ca_file"), certificateFile: optionalFilePath("cert_file"), keyFile: optionalFilePath("key_file"),
       skipsVerification: setting["insecure_skip_verify"].ifPresent?.bool() ?? false)
     guard (tls.certificateFile == nil) == (tls.keyFile == nil) else {
       throw SettingError(path: setting.path, "must set both cert_file and key_file, or neither")

@@ -14,7 +14,7 @@ struct SettingError: JSONReaderError, CustomStringConvertible {
 
 extension Setting {
   /// Throws if the mapping has any other key.
-  func allow(_ known: String...) throws(Failure) {
+  func rejectKeysOtherThan(_ known: String...) throws(Failure) {
     guard let key = try keys().first(where: { !known.contains($0) }) else { return }
     let choices = known.joined(separator: ", ")
     throw SettingError(path: self[key].path, "is not supported; supported keys: \(choices)")

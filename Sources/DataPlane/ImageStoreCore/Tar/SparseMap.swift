@@ -2,7 +2,7 @@ import Base
 
 /// The positions of the data in a sparse file, in the PAX formats 0.0, 0.1 and 1.0 of GNU tar (GNU
 /// tar manual, "Storing Sparse Files"). The archive contains only the data, without the holes.
-struct SparseMap: Sendable {
+struct SparseFileMap: Sendable {
   /// The offset and the length of each range of data, alternating.
   private var numbers: [Int64] = []
   /// In format 1.0, the number of ranges precedes the map, and a number can span two blocks.
@@ -15,7 +15,7 @@ struct SparseMap: Sendable {
     let dataBytes: Int64
   }
 
-  static let invalid = ImageError.tar("the map of a sparse file is invalid")
+  static let invalid = ImageError.malformedTar("the map of a sparse file is invalid")
   private static let numbersMax = 1 << 19
 
   /// Reads a PAX record of format 0.0 or 0.1, and ignores all other records.
@@ -23,7 +23,7 @@ struct SparseMap: Sendable {
     guard key == "GNU.sparse.offset" || key == "GNU.sparse.numbytes" || key == "GNU.sparse.map"
     else { return }
     for text in value.array.split(separator: UInt8(ascii: ",")) {
-      numbers.append(try Self.number(Array(text)))
+      numbers.append(try Self.parseDecimal(Array(text)))
     }
   }
 
@@ -35,7 +35,7 @@ struct SparseMap: Sendable {
         digits.append(byte)
         continue
       }
-      let number = try Self.number(digits)
+      let number = try Self.parseDecimal(digits)
       digits = []
       if rangeCount == nil { (rangeCount, numbers) = (number, []) } else { numbers.append(number) }
       if Int64(numbers.count / 2) == rangeCount { return true }
@@ -57,7 +57,7 @@ struct SparseMap: Sendable {
     return segments + [Segment(holeBytes: sizeBytes - end, dataBytes: 0)]
   }
 
-  static func number(_ digits: [UInt8]) throws(ImageError) -> Int64 {
+  static func parseDecimal(_ digits: [UInt8]) throws(ImageError) -> Int64 {
     guard let number = Int64(String(decoding: digits, as: UTF8.self)), number >= 0 else {
       throw invalid
     }

@@ -14,9 +14,9 @@ public struct TarReader: Sendable {
   /// The PAX records for the next entry.
   private var records: [Bytes: Bytes] = [:]
   private var recordBytes = 0
-  private var sparseMap = SparseMap()
+  private var sparseMap = SparseFileMap()
   /// The rest of the current sparse file, in reverse order.
-  private var segments: [SparseMap.Segment] = []
+  private var segments: [SparseFileMap.Segment] = []
 
   /// Each entry produces `begin`, any number of `contents` and `hole` events, and `end`.
   public enum Event: Hashable, Sendable {
@@ -45,15 +45,15 @@ public struct TarReader: Sendable {
       switch state {
       case .header where padding > 0: padding -= Self.consume(padding, from: &input).count
       case .header:
-        if let block = accumulate(TarHeader.blockBytes, from: &input) {
+        if let block = accumulateBytes(TarHeader.blockBytes, from: &input) {
           try parseHeader(block, &events)
         }
       case .extended(let type, let size):
-        if let text = accumulate(size, from: &input) { try parseExtendedHeader(text, type: type) }
+        if let text = accumulateBytes(size, from: &input) { try parseExtendedHeader(text, type: type) }
       case .sparseMap(let size, let stored):
-        guard let block = accumulate(TarHeader.blockBytes, from: &input) else { break }
+        guard let block = accumulateBytes(TarHeader.blockBytes, from: &input) else { break }
         let rest = stored - Int64(block.count)
-        guard rest >= 0 else { throw SparseMap.invalid }
+        guard rest >= 0 else { throw SparseFileMap.invalid }
         state = .sparseMap(sizeBytes: size, storedBytes: rest)
         if try sparseMap.read(block: block) {
           try startSparseFile(size, storedBytes: rest, &events)
@@ -61,7 +61,7 @@ public struct TarReader: Sendable {
       case .contents(let remaining):
         let part = Self.consume(Int(remaining), from: &input)
         events.append(.contents(part))
-        expectContents(remaining - Int64(part.count), &events)
+        startReadingContents(remaining - Int64(part.count), &events)
       case .finished: return
       }
     }
@@ -70,7 +70,7 @@ public struct TarReader: Sendable {
   /// Throws if the input ends within an entry. Some writers omit the closing zeros.
   public func finish() throws(ImageError) {
     guard state == .finished || (state == .header && buffer.isEmpty && records.isEmpty) else {
-      throw .tar("it is truncated")
+      throw .malformedTar("it is truncated")
     }
   }
 
@@ -80,7 +80,7 @@ public struct TarReader: Sendable {
     return part
   }
 
-  private mutating func accumulate(_ count: Int, from input: inout Bytes) -> Bytes? {
+  private mutating func accumulateBytes(_ count: Int, from input: inout Bytes) -> Bytes? {
     buffer.write(Self.consume(count - buffer.count, from: &input))
     return buffer.count == count ? buffer.take() : nil
   }
@@ -92,28 +92,28 @@ public struct TarReader: Sendable {
     }
     let header = try TarHeader(block.array)
     if "xgLK".unicodeScalars.contains(header.type) {
-      let size: Int = try header.value(TarHeader.Field.size)
+      let size: Int = try header.parseNonNegativeNumber(TarHeader.FieldRange.size)
       guard size <= Self.recordBytesMax - recordBytes else {
-        throw .tar(
+        throw .malformedTar(
           "the extended headers of a file are larger than \(Self.recordBytesMax >> 20) MiB")
       }
       recordBytes += size
-      padding = TarHeader.padding(after: Int64(size))
+      padding = TarHeader.paddingByteCount(after: Int64(size))
       state = .extended(type: header.type, sizeBytes: size)
       return
     }
-    var entry = try header.entry(with: records)
+    var entry = try header.parseEntry(with: records)
     let sparseSize = records["GNU.sparse.realsize"] ?? records["GNU.sparse.size"]
     let isMapInContents = records["GNU.sparse.major"] == "1"
     (records, recordBytes) = ([:], 0)
     let stored: Int64 = if case .file(let size) = entry.kind { size } else { 0 }
-    padding = TarHeader.padding(after: stored)
+    padding = TarHeader.paddingByteCount(after: stored)
     guard case .file = entry.kind, let sparseSize else {
-      sparseMap = SparseMap()
+      sparseMap = SparseFileMap()
       events.append(.begin(entry))
-      return expectContents(stored, &events)
+      return startReadingContents(stored, &events)
     }
-    let size = try SparseMap.number(sparseSize.array)
+    let size = try SparseFileMap.parseDecimal(sparseSize.array)
     entry.kind = .file(sizeBytes: size)
     events.append(.begin(entry))
     state = .sparseMap(sizeBytes: size, storedBytes: stored)
@@ -124,11 +124,11 @@ public struct TarReader: Sendable {
     _ sizeBytes: Int64, storedBytes: Int64, _ events: inout [Event]
   ) throws(ImageError) {
     segments = try sparseMap.segments(sizeBytes: sizeBytes, storedBytes: storedBytes).reversed()
-    sparseMap = SparseMap()
-    expectContents(0, &events)
+    sparseMap = SparseFileMap()
+    startReadingContents(0, &events)
   }
 
-  private mutating func expectContents(_ count: Int64, _ events: inout [Event]) {
+  private mutating func startReadingContents(_ count: Int64, _ events: inout [Event]) {
     var remaining = count
     while remaining == 0, let next = segments.popLast() {
       if next.holeBytes > 0 { events.append(.hole(sizeBytes: next.holeBytes)) }
@@ -156,7 +156,7 @@ public struct TarReader: Sendable {
       guard let space = rest.firstOffset(where: { $0 == UInt8(ascii: " ") }),
         let equals = rest.firstOffset(from: space, where: { $0 == UInt8(ascii: "=") }),
         let length = Int(rest.prefix(space).name), equals + 1 < length, length <= rest.count
-      else { throw .tar("an extended (PAX) file header is malformed") }
+      else { throw .malformedTar("an extended (PAX) file header is malformed") }
       let (key, value) = (rest[(space + 1)..<equals], rest[(equals + 1)..<(length - 1)])
       records[key] = value
       try sparseMap.read(record: key, value)

@@ -27,29 +27,29 @@ final class APIServerClient {
     node = configuration.node
     servers = configuration.apiServers?.endpoints.map { .init($0) } ?? []
     clients = configuration.apiServers.map { servers in
-      func client() -> HTTPClient { HTTPClient(loop: loop, settings: servers.settings) }
-      return (client(), client(), client())
+      func makeClient() -> HTTPClient { HTTPClient(loop: loop, settings: servers.settings) }
+      return (makeClient(), makeClient(), makeClient())
     }
     recorder = CoreHost(EventRecorder(node: configuration.node), on: loop)
     recorder.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   /// Requests a service account token. `completion` is always called asynchronously.
-  func token(
+  func requestToken(
     _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
-    fetch(request.call, request.outcome, request.failure, completion: completion)
+    sendAndParse(request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
   }
 
   /// Reads the data of a Secret. `completion` is always called asynchronously.
-  func secret(
+  func fetchSecretData(
     _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
   ) {
     let request = SecretRequest(key)
-    fetch(request.call, request.outcome, request.failure, completion: completion)
+    sendAndParse(request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
   }
 
-  private func fetch<Value>(
+  private func sendAndParse<Value>(
     _ call: APICall, _ parse: @escaping (Int, Bytes) -> Result<Value, HostFailure>,
     _ failure: @escaping (String) -> HostFailure,
     completion: @escaping (Result<Value, HostFailure>) -> Void
@@ -68,7 +68,7 @@ final class APIServerClient {
   }
 
   /// Sends a TokenReview or a SubjectAccessReview. `completion` is always called asynchronously.
-  func review(
+  func sendReview(
     _ review: NodeAccessReview,
     completion: @escaping (Result<NodeAccessReview.Result, HostFailure>) -> Void
   ) {
@@ -82,7 +82,7 @@ final class APIServerClient {
       case .success(let response):
         completion(
           Result { () throws(HostFailure) in
-            try review.result(status: Int(response.status.rawValue), body: response.body)
+            try review.parseResult(status: Int(response.status.rawValue), body: response.body)
           })
       case .failure(let error):
         completion(.failure(HostFailure("no API server is responding: \(error)")))
@@ -113,7 +113,7 @@ final class APIServerClient {
 
   private func perform(_ effect: EventRecorder.Effect) {
     switch effect {
-    case .wake(let due): recorder.wake(at: due)
+    case .wake(let due): recorder.scheduleTick(at: due)
     case .send(let call):
       send(call, by: clients?.events) { [weak self] in self?.handleEventResponse($0) }
     }

@@ -1,7 +1,7 @@
 public import Transport
 
 /// The API servers that a node agent connects to. They are interchangeable.
-public struct APIServers: Sendable {
+public struct APIServerConnectionSettings: Sendable {
   let endpoints: [Endpoint]
   let settings: ChannelSettings
 

@@ -34,12 +34,12 @@ public struct AgentConfiguration: Sendable {
   public var eviction = EvictionSettings()
   /// How long the data of a deleted local volume can be recovered.
   public var deletedVolumeRetention = Duration.seconds(86_400)
-  public var resources = NodeResources()
-  public var registration = NodeRegistration()
+  public var resources = NodeResourceSettings()
+  public var registration = NodeRegistrationSettings()
   public var imageCollection = ImageCollectionPolicy()
   public var runtimeHandlers = RuntimeHandlers.wellKnown
   /// If nil, pods get no service account tokens and no Events are written.
-  public var apiServers: APIServers?
+  public var apiServers: APIServerConnectionSettings?
   /// Whether pods start with an empty service account token while no API server responds.
   public var isAPIServerOptional = false
   /// The TTL of the node's heartbeat lease in the store. It is renewed every third of the TTL.

@@ -16,12 +16,12 @@ public struct CredentialProviders: Sendable {
   /// if it is invalid or if an executable is missing from `binDirectory`.
   public init(configuration path: String, binDirectory: String) throws {
     var all: [CredentialProvider] = []
-    for (file, text) in try Self.read(path) {
-      for provider in try CredentialProvider.all(in: text, file: file) {
+    for (file, text) in try Self.readConfigurationFiles(path) {
+      for provider in try CredentialProvider.parseProviders(in: text, file: file) {
         guard !all.contains(where: { $0.name == provider.name }) else {
           throw ImageError.settings(file: file, reason: "provider \(provider.name) is listed twice")
         }
-        guard Process.find(provider.name, path: binDirectory) != nil else {
+        guard Process.findExecutable(provider.name, path: binDirectory) != nil else {
           throw ImageError.settings(
             file: file, reason: "executable \(provider.name) not found in \(binDirectory)")
         }
@@ -36,7 +36,7 @@ public struct CredentialProviders: Sendable {
     self.binDirectory = binDirectory
   }
 
-  private static func read(_ path: String) throws(ImageError) -> [(file: String, text: Bytes)] {
+  private static func readConfigurationFiles(_ path: String) throws(ImageError) -> [(file: String, text: Bytes)] {
     do throws(Errno) {
       guard Files.exists(path + "/.") else { return [(path, try Files.read(path))] }
       var files: [(file: String, text: Bytes)] = []
@@ -54,13 +54,13 @@ public struct CredentialProviders: Sendable {
   func credentials(for image: ImageReference, logger: Logger) -> ProvidedCredentials {
     var result = ProvidedCredentials()
     for (provider, cache) in providers where provider.matches(image) {
-      if let secrets = cache.with({ $0.secrets(for: image, at: Machine.now()) }) {
+      if let secrets = cache.withLock({ $0.secrets(for: image, at: Machine.now()) }) {
         result.secrets.append(secrets)
         continue
       }
       do {
-        let response = try run(provider, for: image)
-        cache.with { $0.store(response, at: Machine.now()) }
+        let response = try runProvider(provider, for: image)
+        cache.withLock { $0.store(response, at: Machine.now()) }
         result.secrets.append(response.secrets)
       } catch {
         logger.warn(
@@ -71,16 +71,16 @@ public struct CredentialProviders: Sendable {
     return result
   }
 
-  private func run(
+  private func runProvider(
     _ provider: CredentialProvider, for image: ImageReference
   ) throws -> CredentialProvider.Response {
-    func name(_ assignment: String) -> Substring { assignment.prefix { $0 != "=" } }
+    func variableName(_ assignment: String) -> Substring { assignment.prefix { $0 != "=" } }
     var program = ProcessSpecification(binDirectory + "/" + provider.name, provider.arguments)
-    let overridden = provider.environment.map(name)
+    let overridden = provider.environment.map(variableName)
     program.environment =
-      Machine.environment.filter { !overridden.contains(name($0)) } + provider.environment
-    let run = try SubprocessRun(program, input: provider.request(for: image), timeout: Self.timeout)
+      Machine.environment.filter { !overridden.contains(variableName($0)) } + provider.environment
+    let run = try SubprocessResult(program, input: provider.encodeRequest(for: image), timeout: Self.timeout)
     guard run.hasSucceeded else { throw HostFailure(run.errorSummary) }
-    return try provider.response(run.output, for: image)
+    return try provider.parseResponse(run.output, for: image)
   }
 }

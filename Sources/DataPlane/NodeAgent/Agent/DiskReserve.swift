@@ -4,7 +4,7 @@ import Linux
 
 /// Reserved disk space that is released when the node's disk is full. Stopping a pod that has
 /// filled the disk requires writing its desired and observed state.
-struct DiskReserve {
+struct DiskSpaceReserve {
   let path: String
   let logger: Logger
 

@@ -10,7 +10,7 @@ public import StoreClient
 public final class HollowAgents {
   private let logger: Logger
   private let agents: [HollowAgent]
-  private let port: HollowPort?
+  private let port: HollowKubeletAPIServer?
 
   /// Each node has its own heartbeat lease. The client certificate must authorize the keys of all
   /// nodes, and the server certificate of the port must list all their names.
@@ -22,7 +22,7 @@ public final class HollowAgents {
     self.logger = logger
     port =
       if let portConfiguration {
-        try HollowPort(portConfiguration, loop: loop, logger: logger)
+        try HollowKubeletAPIServer(portConfiguration, loop: loop, logger: logger)
       } else { nil }
     agents = nodes.map { [port] node in
       var node = node
@@ -56,7 +56,7 @@ private final class HollowAgent {
   let host: CoreHost<HollowNode>
   var onStopped: (() -> Void)?
   private let name: String
-  private let caller: StoreCaller
+  private let caller: StoreEffectExecutor
   private let logger: Logger
 
   init(
@@ -66,14 +66,14 @@ private final class HollowAgent {
     self.logger = logger
     let host = CoreHost(HollowNode(node), on: loop)
     self.host = host
-    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    caller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
     host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   private func perform(_ effect: HollowNode.Effect) {
     switch effect {
     case .store(let effect): caller.perform(effect)
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let entry):
       logger.log(
         entry.isWarning ? .warn : .info, entry.text, pairs: [["node", name]] + entry.fields)

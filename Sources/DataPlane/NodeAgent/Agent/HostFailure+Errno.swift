@@ -3,7 +3,7 @@ import Linux
 import NodeAgentCore
 
 /// Runs system calls, and converts an error to a failure with the message "cannot `action`: error".
-func trying<Value: ~Copyable>(
+func withHostFailure<Value: ~Copyable>(
   to action: @autoclosure () -> String, _ body: () throws(Errno) -> Value
 ) throws(HostFailure) -> Value {
   do throws(Errno) {
@@ -30,7 +30,7 @@ func ignoringErrno<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) 
 func readStateFile<Value>(
   _ path: String, _ decode: (Bytes) throws(PodFileError) -> Value
 ) throws(HostFailure) -> Value? {
-  let bytes = try trying(to: "read \(path)") { () throws(Errno) -> Bytes? in
+  let bytes = try withHostFailure(to: "read \(path)") { () throws(Errno) -> Bytes? in
     do throws(Errno) {
       return try Files.read(path)
     } catch .notFound, .notDirectory {

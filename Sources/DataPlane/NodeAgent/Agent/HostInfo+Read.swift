@@ -8,23 +8,23 @@ extension HostInfo {
   static func read(directory: String) throws(Errno) -> HostInfo {
     var info = HostInfo(
       hostName: try Machine.hostName(), processors: Machine.processorCount,
-      memoryKibibytes: try memoryInfo()["MemTotal"] ?? 0)
-    info.storageKibibytes = Int64(clamping: try Files.space(directory).totalBytes / 1024)
+      memoryKibibytes: try readMemoryInfo()["MemTotal"] ?? 0)
+    info.storageKibibytes = Int64(clamping: try Files.fileSystemSpace(directory).totalBytes / 1024)
     info.kernel = try readFirstLine("/proc/sys/kernel/osrelease")
-    info.system = try systemName()
+    info.system = try readOperatingSystemName()
     info.architecture = hostArchitecture
     info.boot = try HostIdentity.bootID()
     let machineFiles = ["/etc/machine-id", "/var/lib/dbus/machine-id"]
-    info.machineID = identifier(in: machineFiles)
+    info.machineID = readFirstIdentifier(in: machineFiles)
     // Like the kubelet, fall back to the machine ID if the firmware provides none.
-    info.systemUUID = identifier(
+    info.systemUUID = readFirstIdentifier(
       in: ["/sys/class/dmi/id/product_uuid", "/proc/device-tree/system-id"] + machineFiles)
     info.runtimeVersion = "process://1"
     return info
   }
 
   /// Returns the values of /proc/meminfo, in KiB.
-  static func memoryInfo() throws(Errno) -> [String: Int64] {
+  static func readMemoryInfo() throws(Errno) -> [String: Int64] {
     var values: [String: Int64] = [:]
     for line in try Files.read("/proc/meminfo").text.split(byte: "\n") {
       let fields = line.split(whereSeparator: { $0 == " " || $0 == ":" })
@@ -47,8 +47,8 @@ extension HostInfo {
   }
 
   /// Returns the ID in the first of the files that is readable and not empty.
-  private static func identifier(in paths: [String]) -> String {
-    let found = paths.lazy.map { Files.kernelText($0).prefix { $0 != "\n" && $0 != "\0" } }
+  private static func readFirstIdentifier(in paths: [String]) -> String {
+    let found = paths.lazy.map { Files.readKernelFile($0).prefix { $0 != "\n" && $0 != "\0" } }
     return String(found.first { !$0.isEmpty } ?? "")
   }
 
@@ -56,7 +56,7 @@ extension HostInfo {
     String(try Files.read(path).text.split(byte: "\n").first ?? "")
   }
 
-  private static func systemName() throws(Errno) -> String {
+  private static func readOperatingSystemName() throws(Errno) -> String {
     do throws(Errno) {
       for line in try Files.read("/etc/os-release").text.split(byte: "\n") {
         guard line.hasPrefix("PRETTY_NAME=") else { continue }

@@ -3,10 +3,10 @@ import NodeAgentCore
 /// Runs the steps that create and remove a pod's resources on this host. Each step blocks.
 struct HostStepExecutor: Sendable {
   let network: PodNetwork
-  var externalVolumes: ExternalVolumes?
+  var externalVolumes: ExternalVolumeMounter?
   var claims: ClaimPreparer?
 
-  func run(_ step: HostStep, in directory: PodDirectory) -> HostStep.Outcome {
+  func run(_ step: HostOperation, in directory: PodDirectory) -> HostOperation.Outcome {
     do throws(HostFailure) {
       switch step {
       case .createSandbox(let spec): return .sandbox(try PodSandbox(directory).ensure(spec))
@@ -14,14 +14,14 @@ struct HostStepExecutor: Sendable {
         return .addresses(try network.attach(directory, spec, in: sandbox))
       case .writeVolumes(let contents, let sandbox):
         try VolumeDirectories(directory).ensure(contents, in: sandbox)
-        let outcomes = try contents.signals.map(ChangeSignaller(pod: directory).deliver).compactMap(
+        let outcomes = try contents.signals.map(VolumeChangeSignaller(pod: directory).deliver).compactMap(
           \.self)
         if !outcomes.isEmpty { return .signalled(outcomes) }
       case .measureStorage(let limits):
         if let excess = VolumeDirectories(directory).limitViolation(over: limits) {
           return .storageLimitExceeded(excess)
         }
-      case .remove(let part): try remove(part, in: directory)
+      case .remove(let part): try removeResources(part, in: directory)
       }
       return .done
     } catch {
@@ -29,17 +29,17 @@ struct HostStepExecutor: Sendable {
     }
   }
 
-  private func remove(_ part: HostStep.Part, in directory: PodDirectory) throws(HostFailure) {
+  private func removeResources(_ part: HostOperation.ResourceKind, in directory: PodDirectory) throws(HostFailure) {
     switch part {
     case .containers:
-      try ContainerCleanup.remove(directory)
-      try PersistentLayers(node: NodeDirectory(containing: directory)).removeIfEvicted(directory)
-      try DeviceAllocator.release(directory)
+      try ContainerCleanup.removeAllContainers(directory)
+      try PersistentWritableLayers(node: NodeDirectory(containing: directory)).removeIfEvicted(directory)
+      try DeviceAllocator.releaseDevices(directory)
     case .network: try network.detach(directory)
     case .volumes:
-      try VolumeDirectories(directory).remove()
-      try externalVolumes?.unmount(directory)
-      try claims?.release(directory)
+      try VolumeDirectories(directory).removeAll()
+      try externalVolumes?.unmountVolumes(directory)
+      try claims?.unprepareClaims(directory)
     case .sandbox: try PodSandbox(directory).remove()
     }
   }

@@ -5,7 +5,7 @@ import Linux
 import NodeAgentCore
 
 /// Watches the directory of static pod manifests. Use it only on the loop's thread.
-final class ManifestDirectory {
+final class StaticPodManifestWatcher {
   private let path: String
   private let node: String
   private let logger: Logger
@@ -44,7 +44,7 @@ final class ManifestDirectory {
   private func reload() {
     var names: [String] = []
     do throws(Errno) {
-      _ = try watch?.add(path)
+      _ = try watch?.addWatch(path)
       names = try Files.list(path).sorted()
     } catch {
       guard error == .notFound else { return reportError(file: "", "\(error)") }
@@ -58,7 +58,7 @@ final class ManifestDirectory {
     for name in names {
       guard let pod = readPod(name) ?? pods[name] else { continue }
       pods[name] = pod
-      if distinct.contains(where: { StaticPod.haveSameName($0.uid, pod.uid) }) {
+      if distinct.contains(where: { StaticPod.haveSamePodName($0.uid, pod.uid) }) {
         reportError(file: name, "another manifest file already defines a pod with the same name")
       } else {
         distinct.append(pod)

@@ -7,11 +7,11 @@ import NodeAgentCore
 extension NodeAgent {
   /// Returns the host's security modules, after loading the default AppArmor profile.
   static func prepareSecurityModules(logger: Logger) -> SecurityModules {
-    var modules = ContainerHost.ownModules
+    var modules = ContainerHostProperties.ownModules
     // Only root can run containers.
     guard modules.hasAppArmor, Machine.userID == 0 else { return modules }
     do throws(HostFailure) {
-      try AppArmorProfile.load()
+      try AppArmorProfile.loadDefaultProfile()
     } catch {
       modules.defaultProfileFailure = error.message
       logger.warn(
@@ -22,11 +22,11 @@ extension NodeAgent {
   }
 
   /// Returns the PID limit of each pod. Throws if the user set a limit that cannot be enforced.
-  static func podPIDLimit(_ resources: NodeResources) throws(Failure) -> Int64? {
+  static func podPIDLimit(_ resources: NodeResourceSettings) throws(Failure) -> Int64? {
     let capacity: Int64
     let isEnforced: Bool
     do throws(Errno) {
-      capacity = try HostResources.pidCapacity() ?? 0
+      capacity = try HostResourceReader.pidCapacity() ?? 0
       isEnforced = HostProcessCgroups(hierarchy: try CgroupHierarchy.discover()).limitsPIDs
     } catch {
       guard resources.requiresPIDLimits else { return nil }
@@ -37,7 +37,7 @@ extension NodeAgent {
         "--pod-max-pids and PID reservations require write access to the pids cgroup controller; "
           + "enable the controller and run the node agent as root, or remove these settings")
     }
-    if resources.reserves(.pid), resources.limit(of: .pid, capacity: capacity) == 0 {
+    if resources.hasReservation(.pid), resources.totalPodLimit(of: .pid, capacity: capacity) == 0 {
       throw .configuration(
         "--system-reserved and --kube-reserved must reserve fewer than the host's \(capacity) PIDs")
     }

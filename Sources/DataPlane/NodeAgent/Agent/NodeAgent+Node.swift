@@ -8,19 +8,19 @@ extension NodeAgent {
   static let nodeReportInterval = Duration.seconds(60)
 
   /// Reads /proc; the store is updated only when something has changed.
-  func reportNode() {
+  func reportNodeStatus() {
     do throws(Errno) {
-      var isolation = try readIsolation()
+      var isolation = try readIsolationSupport()
       var hostInfo = try HostInfo.read(directory: configuration.directory)
       do throws(HostFailure) {
-        let runtime = try prerequisiteRunner.runtime().get()
-        if cni == nil { try PodNetworkRequirements.check() }
+        let runtime = try prerequisiteRunner.findOCIRuntime().get()
+        if cni == nil { try PodNetworkRequirements.checkHost() }
         if configuration.runtime == .containers { hostInfo.runtimeVersion = runtime.version }
       } catch {
         isolation.containerSupportError = error.message
       }
       if configuration.runtime == .containers {
-        hostInfo.hugePages = HugePagePools.counts(try ParentCgroup.discover().hierarchy)
+        hostInfo.hugePages = HugePagePools.pageCountsBySize(try ParentCgroup.discover().hierarchy)
       }
       var report = NodeReport(
         node: configuration.node, address: configuration.address, hostInfo: hostInfo,
@@ -31,11 +31,11 @@ extension NodeAgent {
       report.podsMax = resources.podsMax
       report.registration = configuration.registration
       report.isRegistered = registration.isRegistered
-      report.runtimeHandlers = configuration.runtimeHandlers.resolved(
+      report.runtimeHandlers = configuration.runtimeHandlers.resolvingInstalledHandlers(
         isInstalled: OCIRuntime.isInstalled)
       parentCgroupSettings = resources.parentCgroupSettings(
         try ParentCgroup.discover().version, on: hostInfo,
-        pidCapacity: resources.reserves(.pid) ? try HostResources.pidCapacity() : nil)
+        pidCapacity: resources.hasReservation(.pid) ? try HostResourceReader.pidCapacity() : nil)
       limitParentCgroup()
       report.port = agentPort.map { Int($0.address.port) }
       report.enforcesPolicies =
@@ -45,7 +45,7 @@ extension NodeAgent {
       report.diskProblem = storage?.diskProblem
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
-      report.images = prerequisiteRunner.images.list().map(NodeReport.Image.init)
+      report.images = prerequisiteRunner.images.listImages().map(NodeReport.Image.init)
       if configuration.runtime == .containers { try describeStorageAndPlugins(in: &report) }
       host.enqueue(.nodeReport(report))
     } catch {
@@ -54,17 +54,17 @@ extension NodeAgent {
   }
 
   private func describeStorageAndPlugins(in report: inout NodeReport) throws(Errno) {
-    let space = try Files.space(configuration.directory)
-    let deleted = DeletedVolumes(in: NodeDirectory(configuration.directory).volumesPath)
-    report.reservableBytes = SpaceReservation(space, freeing: deleted.reservedBytes).bytesMax
-    switch prerequisiteRunner.plugins() {
-    case .success(let plugins): plugins.describe(in: &report)
+    let space = try Files.fileSystemSpace(configuration.directory)
+    let deleted = DeletedVolumeStore(in: NodeDirectory(configuration.directory).volumesPath)
+    report.reservableBytes = VolumeSpaceCheck(space, freeing: deleted.reservedBytes).bytesMax
+    switch prerequisiteRunner.nodePlugins() {
+    case .success(let plugins): plugins.addDriversAndDevices(in: &report)
     case .failure(let failure):
       logger.warn("CSI drivers and device plugins cannot register", ["error": failure.message])
     }
   }
 
-  private func readIsolation() throws(Errno) -> NodeReport.Isolation {
+  private func readIsolationSupport() throws(Errno) -> NodeReport.IsolationSupport {
     let hierarchy = try CgroupHierarchy.discover()
     let cgroups = HostProcessCgroups(hierarchy: hierarchy)
     let limits = [("cpu", cgroups.limitsCPU), ("memory", cgroups.limitsMemory)]
@@ -75,7 +75,7 @@ extension NodeAgent {
       case .hybrid: "hybrid"
       case .v2: "v2"
       }
-    var readIsolation = NodeReport.Isolation(
+    var readIsolation = NodeReport.IsolationSupport(
       runtime: configuration.runtime.rawValue, cgroupMode: mode,
       enforcedLimits: limits.filter { $0.1 }.map(\.0))
     readIsolation.enforcementError = cgroups.enforcementError

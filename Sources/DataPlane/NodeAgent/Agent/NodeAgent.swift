@@ -22,26 +22,26 @@ public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
   let logger: Logger
-  let prerequisiteRunner: PrerequisiteRunner
+  let prerequisiteRunner: PodPrerequisiteRunner
   private let loop: EventLoop
-  private let storeCaller: StoreCaller
+  private let storeCaller: StoreEffectExecutor
   private let pressureMonitor: PressureMonitor
   private let metrics: AgentMetrics
-  private let archive: PodArchive
+  private let archive: DeletedPodArchive
   /// Nil if the node does not enforce network policies.
-  let policies: PolicyEnforcer?
-  let registration: RegistrationWatch
+  let policies: NetworkPolicyEnforcer?
+  let registration: NodeRegistrationWatch
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
-  private(set) var agentPort: AgentPort?
-  private var manifests: ManifestDirectory?
+  private(set) var agentPort: KubeletAPIServer?
+  private var manifests: StaticPodManifestWatcher?
   private var reportTimer: RepeatingTimer?
   private var dnsWarningTimer: RepeatingTimer?
   /// Nil until the agent has started.
   private(set) var storage: StorageMonitor?
   /// Nil if the node does not use CNI plugins.
   private(set) var cni: CNIMonitor?
-  var parentCgroupSettings: [CgroupValues.Setting] = []
+  var parentCgroupSettings: [CgroupValues.FileSetting] = []
   private var onStopped: (() -> Void)?
 
   public enum Failure: Error, CustomStringConvertible {
@@ -81,36 +81,36 @@ public final class NodeAgent {
     // While one pod start waits for the disk, the status reports of earlier ones keep the CPU busy.
     agent.startsMax = max(2, Machine.processorCount)
     agent.volumeCheckInterval = .seconds(5)
-    agent.entropy = Machine.randomWord()
+    agent.entropy = Machine.randomUInt64()
     agent.crashContext = CrashContext()
     agent.crashContext?.reportCrashes()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
     metrics = AgentMetrics(configuration, host: host)
-    storeCaller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
-    registration = RegistrationWatch(
+    storeCaller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
+    registration = NodeRegistrationWatch(
       node: configuration.node, client: client, loop: loop, logger: logger)
     do throws(Errno) {
       let policies =
         configuration.network.enforcesPolicies
-        ? try PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
+        ? try NetworkPolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
       self.policies = policies
       try Files.makeDirectories(configuration.podsDirectory)
       // Otherwise all pods share one block group, where allocating an inode must skip all recently
       // deleted ones.
-      Files.spreadDirectories(in: configuration.podsDirectory)
+      Files.markAsTopDirectory(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
-      prerequisiteRunner = try PrerequisiteRunner(configuration, loop: loop, logger: logger) {
+      prerequisiteRunner = try PodPrerequisiteRunner(configuration, loop: loop, logger: logger) {
         uid, event in
         guard case .host(.addresses(let addresses)) = event, let policies else {
           return host.enqueue(.prerequisite(uid: uid, event))
         }
-        policies.admit(uid, at: addresses) { failure in
+        policies.admitPod(uid, at: addresses) { failure in
           host.enqueue(.prerequisite(uid: uid, failure.map { .host(.failed($0)) } ?? event))
         }
       }
-      archive = try PodArchive(
+      archive = try DeletedPodArchive(
         of: NodeDirectory(configuration.directory), loop: loop, logger: logger)
       pressureMonitor = try PressureMonitor(
         configuration, host: host, images: prerequisiteRunner.images, loop: loop, logger: logger)
@@ -118,8 +118,8 @@ public final class NodeAgent {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.directory, error)
     }
-    prerequisiteRunner.onPluginsChange = { [weak self] in self?.reportNode() }
-    registration.onChange = { [weak self] in self?.reportNode() }
+    prerequisiteRunner.onPluginsChange = { [weak self] in self?.reportNodeStatus() }
+    registration.onChange = { [weak self] in self?.reportNodeStatus() }
     prerequisiteRunner.apiServer.onResponse = metrics.countAPIRequest
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
@@ -140,7 +140,7 @@ public final class NodeAgent {
           metrics.observedStateChanged(of: uid)
         }
         for case .callCompleted(let call, let outcome) in events {
-          metrics.count(outcome, of: call)
+          metrics.countProbeResult(outcome, of: call)
         }
         for event in events { host.enqueue(.runtime(event)) }
       }
@@ -155,17 +155,17 @@ public final class NodeAgent {
       throw .directory(error)
     }
     archive.start(with: pods.map(\.uid))
-    try listen()
-    try startPolicies(for: pods)
+    try listenOnAgentPort()
+    try startNetworkPolicyEnforcement(for: pods)
     try monitorCNI()
     logger.info("node agent started", ["node": configuration.node, "pods": pods.count])
     // Report first, so that the node's capacity is known before any pod is admitted.
-    reportNode()
+    reportNodeStatus()
     pressureMonitor.start()
     var recoveredState = AgentCore.RecoveredState(lease: savedLease(), pods: pods)
     do throws(HostFailure) {
       recoveredState.stagedVolumes = Set(
-        try MountRecords(of: NodeDirectory(configuration.directory)).names())
+        try MountRecords(of: NodeDirectory(configuration.directory)).listNames())
     } catch {
       throw .configuration(error.message)
     }
@@ -173,15 +173,15 @@ public final class NodeAgent {
     try watchManifests()
     reportTimer = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
       self?.prerequisiteRunner.images.collectGarbage()
-      self?.runtime?.restoreReserve()
-      self?.reportNode()
+      self?.runtime?.restoreDiskReserve()
+      self?.reportNodeStatus()
     }
     do throws(Errno) {
       storage = try StorageMonitor(configuration, loop: loop)
     } catch {
       throw .system("start a thread", error)
     }
-    storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in self?.reportNode() }
+    storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in self?.reportNodeStatus() }
     dnsWarningTimer = loop.scheduleRepeating(every: .seconds(5)) { [prerequisiteRunner] in
       for warning in prerequisiteRunner.executor.network.drainDNSWarnings() {
         prerequisiteRunner.apiServer.record(warning)
@@ -196,10 +196,10 @@ public final class NodeAgent {
     host.enqueue(.stop)
   }
 
-  private func startPolicies(for pods: [StoredPod]) throws(Failure) {
+  private func startNetworkPolicyEnforcement(for pods: [StoredPod]) throws(Failure) {
     guard let policies else {
       do throws(Errno) {
-        try Files.removeTree(PolicyEnforcer.cachePath(in: configuration.directory))
+        try Files.removeTree(NetworkPolicyEnforcer.cachePath(in: configuration.directory))
         return try KernelPolicyTable.removeTables(nodeDirectory: configuration.directory)
       } catch {
         throw .system("cannot remove the nftables table for network policies", error)
@@ -225,14 +225,14 @@ public final class NodeAgent {
     } catch {
       throw .system("cannot start the threads for CNI plugins", error)
     }
-    cni?.onChange = { [weak self] in self?.reportNode() }
+    cni?.onChange = { [weak self] in self?.reportNodeStatus() }
   }
 
   private func watchManifests() throws(Failure) {
     guard let path = configuration.manifestDirectory else { return host.enqueue(.staticPods([])) }
     do throws(Errno) {
       if path.hasPrefix(bytes: configuration.directory + "/") { try Files.makeDirectories(path) }
-      manifests = try ManifestDirectory(path, node: configuration.node, loop: loop, logger: logger)
+      manifests = try StaticPodManifestWatcher(path, node: configuration.node, loop: loop, logger: logger)
       {
         [host] in host.enqueue(.staticPods($0))
       }
@@ -241,13 +241,13 @@ public final class NodeAgent {
     }
   }
 
-  private func listen() throws(Failure) {
+  private func listenOnAgentPort() throws(Failure) {
     guard let portConfiguration = configuration.agentPort else { return }
     do throws(Errno) {
       let logLocator = AgentLogLocator(host: host)
-      let endpoints = try NodeEndpoints(
+      let endpoints = try NodeHTTPEndpoints(
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
-      let port = try AgentPort(
+      let port = try KubeletAPIServer(
         portConfiguration, agent: configuration, logLocator: logLocator, endpoints: endpoints,
         apiServer: prerequisiteRunner.apiServer, loop: loop, logger: logger.named("kubelet-api"))
       agentPort = port
@@ -258,8 +258,8 @@ public final class NodeAgent {
   }
 
   /// Call this on SIGCHLD.
-  public func childrenChanged() {
-    runtime?.childrenChanged()
+  public func handleChildSignal() {
+    runtime?.handleChildSignal()
   }
 
   // MARK: - Effects
@@ -276,7 +276,7 @@ public final class NodeAgent {
       prerequisiteRunner.perform(operation, forVolume: name) { [weak self, host] outcome in
         // The scheduler must see the remaining space before it places the next volume.
         switch operation {
-        case .create, .recover, .delete, .softDelete: self?.reportNode()
+        case .create, .recover, .delete, .softDelete: self?.reportNodeStatus()
         case .retain, .deleteIfEmpty, .use, .release: break
         }
         host.enqueue(.volume(name: name, outcome))
@@ -291,14 +291,14 @@ public final class NodeAgent {
     case .shutdownProgress(let shutdown, let progress):
       pressureMonitor.saveProgress(progress, of: shutdown)
     case .scanUsage(let request): pressureMonitor.perform(request)
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let entry):
       logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
-    case .stopped: finish()
+    case .stopped: finishShutdown()
     }
   }
 
-  private func finish() {
+  private func finishShutdown() {
     host.close()
     storeCaller.close()
     prerequisiteRunner.close()

@@ -2,7 +2,7 @@ import Linux
 public import NodeAgentCore
 
 extension NodeDirectory {
-  public struct ReleaseResult {
+  public struct HostReleaseResult {
     /// Failures that may have left a process or a mount behind, recorded only in the node's
     /// directory.
     public var failures: [HostFailure] = []
@@ -15,37 +15,37 @@ extension NodeDirectory {
   ///
   /// The agent and the supervisors must not be running. A failure for one pod does not affect the
   /// others, and the call is idempotent.
-  public func releaseHost() -> ReleaseResult {
+  public func releaseHostResources() -> HostReleaseResult {
     let network = PodNetwork(NetworkSettings(), nodeDirectory: path)
-    var result = ReleaseResult()
+    var result = HostReleaseResult()
     do throws(HostFailure) {
-      for pod in try pods() { release(pod, from: network, recordingFailuresIn: &result) }
-      try ExternalVolumes.detachAll(of: self)
-      for volume in try volumes() { try volume.unmount() }
-      try network.removeAll()
-      try trying(to: "remove the nftables table for network policies") { () throws(Errno) in
+      for pod in try listPodDirectories() { releasePodResources(pod, from: network, recordingFailuresIn: &result) }
+      try ExternalVolumeMounter.detachAll(of: self)
+      for volume in try listLocalVolumes() { try volume.unmount() }
+      try network.removeTablesAndRoutes()
+      try withHostFailure(to: "remove the nftables table for network policies") { () throws(Errno) in
         try KernelPolicyTable.removeTables(nodeDirectory: path)
       }
-      try ShutdownFiles(self).cancel()
+      try ShutdownFiles(self).cancelRequest()
     } catch {
       result.failures.append(error)
     }
     return result
   }
 
-  private func release(
-    _ pod: PodDirectory, from network: PodNetwork, recordingFailuresIn result: inout ReleaseResult
+  private func releasePodResources(
+    _ pod: PodDirectory, from network: PodNetwork, recordingFailuresIn result: inout HostReleaseResult
   ) {
     do throws(HostFailure) {
-      try ContainerCleanup.remove(pod)
+      try ContainerCleanup.removeAllContainers(pod)
       do throws(HostFailure) {
         try network.detach(pod)
       } catch {
         // A CNI plugin whose daemon ran as a pod would never succeed.
         result.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
       }
-      try VolumeDirectories(pod).unmount()
-      try PodSandbox(pod).release()
+      try VolumeDirectories(pod).unmountAll()
+      try PodSandbox(pod).releaseNamespaces()
     } catch {
       result.failures.append(HostFailure("pod \(pod.uid): \(error.message)"))
     }

@@ -41,13 +41,13 @@ public struct NodeDirectory: Sendable {
   public static var defaultRuntime: RuntimeClass { Machine.userID == 0 ? .containers : .process }
 
   /// Returns the runtime that the node last used, or the default for a new node.
-  public func runtime() throws(HostFailure) -> RuntimeClass {
+  public func readRuntimeClass() throws(HostFailure) -> RuntimeClass {
     guard Files.exists(runtimePath) else {
       // A used directory without this file is from a release that had no containers.
-      guard !Files.exists(leasePath), try pods().isEmpty else { return .process }
+      guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
       return Self.defaultRuntime
     }
-    let contents = try trying(to: "read \(runtimePath)") { () throws(Errno) in
+    let contents = try withHostFailure(to: "read \(runtimePath)") { () throws(Errno) in
       try Files.read(runtimePath).text
     }
     guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {
@@ -59,7 +59,7 @@ public struct NodeDirectory: Sendable {
   }
 
   public func saveRuntime(_ runtime: RuntimeClass) throws(HostFailure) {
-    try trying(to: "write \(runtimePath)") { () throws(Errno) in
+    try withHostFailure(to: "write \(runtimePath)") { () throws(Errno) in
       let contents = Bytes(runtime.rawValue + "\n")
       // Skip an unnecessary write, because the agent must be able to start on a full disk.
       if Files.exists(runtimePath), try Files.read(runtimePath) == contents { return }
@@ -71,25 +71,25 @@ public struct NodeDirectory: Sendable {
   public func containerSupportError() -> HostFailure? {
     do throws(HostFailure) {
       _ = try OCIRuntime.find(nodeDirectory: path).get()
-      try PodNetworkRequirements.check()
+      try PodNetworkRequirements.checkHost()
       return nil
     } catch {
       return error
     }
   }
 
-  func volumes() throws(HostFailure) -> [LocalVolume] {
+  func listLocalVolumes() throws(HostFailure) -> [LocalVolume] {
     guard Files.exists(volumesPath) else { return [] }
-    return try trying(to: "list \(volumesPath)") { () throws(Errno) in
-      try Files.list(volumesPath).filter { $0 != DeletedVolumes.directoryName }.map {
+    return try withHostFailure(to: "list \(volumesPath)") { () throws(Errno) in
+      try Files.list(volumesPath).filter { $0 != DeletedVolumeStore.directoryName }.map {
         LocalVolume($0, of: self)
       }
     }
   }
 
-  public func pods() throws(HostFailure) -> [PodDirectory] {
+  public func listPodDirectories() throws(HostFailure) -> [PodDirectory] {
     guard Files.exists(podsPath) else { return [] }
-    return try trying(to: "list \(podsPath)") { () throws(Errno) in
+    return try withHostFailure(to: "list \(podsPath)") { () throws(Errno) in
       try Files.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
     }
   }

@@ -10,7 +10,7 @@ import Transport
 
 /// Executes the core's `PrerequisiteCommand`s, using worker threads, the image service and the API
 /// server. Use it only on the loop's thread.
-final class PrerequisiteRunner {
+final class PodPrerequisiteRunner {
   let images: ImageService
   let apiServer: APIServerClient
   private let configuration: AgentConfiguration
@@ -26,7 +26,7 @@ final class PrerequisiteRunner {
   private let cleanupPool: WorkerPool
   /// Expanding a volume may take minutes, which must not delay the pods that do not use it.
   private let volumePool: WorkerPool
-  private let warmer: CgroupLockWarmer
+  private let warmer: CgroupMigrationWarmUp
   private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
   private var cachedRuntime: OCIRuntime?
   private var repairTimer: RepeatingTimer?
@@ -49,7 +49,7 @@ final class PrerequisiteRunner {
     setupPool = try WorkerPool(threads: 8)
     cleanupPool = try WorkerPool(threads: 4)
     volumePool = try WorkerPool(threads: 2)
-    warmer = try CgroupLockWarmer()
+    warmer = try CgroupMigrationWarmUp()
     images = try ImageService(
       directory: configuration.imageDirectory, registriesFile: configuration.registriesFile,
       cluster: configuration.apiServers?.settings.tls?.settings,
@@ -62,16 +62,16 @@ final class PrerequisiteRunner {
     repairTimer = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
       self?.repairNetwork(logger)
     }
-    layerCleanupTimer = loop.scheduleRepeating(every: PersistentLayers.sweepInterval) {
+    layerCleanupTimer = loop.scheduleRepeating(every: PersistentWritableLayers.sweepInterval) {
       [weak self] in
       self?.removeUnusedLayers()
     }
   }
 
   private func removeUnusedLayers() {
-    let layers = PersistentLayers(node: NodeDirectory(configuration.directory))
+    let layers = PersistentWritableLayers(node: NodeDirectory(configuration.directory))
     loop.offload(to: cleanupPool) { [unusedLayers] in
-      Result { try layers.sweep(after: unusedLayers) }
+      Result { try layers.removeUnreferencedLayers(after: unusedLayers) }
     } completion: { [weak self] outcome in
       self?.unusedLayers = (try? outcome.get()) ?? [:]
       guard case .failure(let error) = outcome else { return }
@@ -83,7 +83,7 @@ final class PrerequisiteRunner {
     guard cachedRuntime != nil else { return }
     loop.offload(
       to: cleanupPool,
-      { [executor] in Result { () throws(HostFailure) in try executor.network.repair() } },
+      { [executor] in Result { () throws(HostFailure) in try executor.network.repairTablesAndRoutes() } },
       completion: { outcome in
         guard case .failure(let failure) = outcome else {
           return ProcessProblems.set([], of: "pod network")
@@ -92,7 +92,7 @@ final class PrerequisiteRunner {
         let fix =
           "check 'ip rule', 'ip route' and the host's network manager; see 'keelson help "
           + "host-networks'"
-        ProcessProblems.set([Problem(.podNetwork, failure.message, fix: fix)], of: "pod network")
+        ProcessProblems.set([OperationalProblem(.podNetwork, failure.message, fix: fix)], of: "pod network")
       })
   }
 
@@ -106,7 +106,7 @@ final class PrerequisiteRunner {
 
   /// Returns the host's OCI runtime, or why there is none. The search is repeated until it
   /// succeeds, so a runtime can be installed while the agent is running.
-  func runtime() -> Result<OCIRuntime, HostFailure> {
+  func findOCIRuntime() -> Result<OCIRuntime, HostFailure> {
     if let cachedRuntime { return .success(cachedRuntime) }
     let outcome = OCIRuntime.find(
       nodeDirectory: configuration.directory, handlers: configuration.runtimeHandlers)
@@ -116,13 +116,13 @@ final class PrerequisiteRunner {
 
   /// Returns the plugins, or why the node has none. They are started lazily and retried on each
   /// call, because an agent must be able to start on a full disk.
-  func plugins() -> Result<NodePlugins, HostFailure> {
+  func nodePlugins() -> Result<NodePlugins, HostFailure> {
     guard configuration.runtime == .containers else {
       return .failure(HostFailure("NFS and CSI volumes require a node with --runtime containers"))
     }
     return Result { () throws(HostFailure) in
       if let startedPlugins { return startedPlugins }
-      let plugins = try trying(to: "set up the directory for plugins") { () throws(Errno) in
+      let plugins = try withHostFailure(to: "set up the directory for plugins") { () throws(Errno) in
         try NodePlugins(
           NodeDirectory(configuration.directory), apiServer: apiServer, loop: loop,
           logger: logger.named("plugins"))
@@ -145,13 +145,13 @@ final class PrerequisiteRunner {
         request, holder: directory.path,
         progress: { respond(.pulling(container: container, request, $0)) },
         completion: { respond(.image(container: container, request, $0)) })
-    case .token(let request): apiServer.token(request) { respond(.token(request, $0)) }
+    case .token(let request): apiServer.requestToken(request) { respond(.token(request, $0)) }
     case .mount(let request):
-      switch plugins() {
+      switch nodePlugins() {
       case .success(let plugins): plugins.mount(request) { respond(.mounted(request, failure: $0)) }
       case .failure(let failure): respond(.mounted(request, failure: failure))
       }
-    case .measure(let request): startedPlugins?.measure(request) { respond(.measured(request, $0)) }
+    case .measure(let request): startedPlugins?.measureVolume(request) { respond(.measured(request, $0)) }
     case .files(let container, let files):
       loop.offload(
         to: setupPool,
@@ -162,7 +162,7 @@ final class PrerequisiteRunner {
     case .devices(let request):
       let finish = { respond(.devices(container: request.container, $0)) }
       guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }
-      switch plugins() {
+      switch nodePlugins() {
       case .success(let plugins): plugins.allocate(request, for: directory, completion: finish)
       case .failure(let failure): finish(.failure(failure))
       }
@@ -180,7 +180,7 @@ final class PrerequisiteRunner {
         to: volumePool, { volume.execute(operation, retainsDeleted: retainsDeleted) },
         completion: completion)
     }
-    switch plugins() {
+    switch nodePlugins() {
     case .success(let plugins): plugins.execute(operation, forVolume: name, completion: completion)
     case .failure where operation == .release && configuration.runtime != .containers:
       completion(.deleted)
@@ -189,9 +189,9 @@ final class PrerequisiteRunner {
   }
 
   private func run(
-    _ step: HostStep, in directory: PodDirectory, completion: @escaping (HostStep.Outcome) -> Void
+    _ step: HostOperation, in directory: PodDirectory, completion: @escaping (HostOperation.Outcome) -> Void
   ) {
-    if case .createSandbox = step, case .failure(let failure) = runtime() {
+    if case .createSandbox = step, case .failure(let failure) = findOCIRuntime() {
       return completion(.failed(failure))
     }
     var pool =
@@ -202,12 +202,12 @@ final class PrerequisiteRunner {
     if step == .remove(.volumes),
       MountRecords(of: directory).exists || ClaimPreparer.hasClaims(directory)
     {
-      switch plugins() {
+      switch nodePlugins() {
       case .success(let plugins): pool = plugins.workers
       case .failure(let failure): return completion(.failed(failure))
       }
     }
-    if pool === setupPool { warmer.warm() }
+    if pool === setupPool { warmer.startOrExtendNoOpMoves() }
     loop.offload(
       to: pool, { [executor] in executor.run(step, in: directory) },
       completion: { [apiServer] result in

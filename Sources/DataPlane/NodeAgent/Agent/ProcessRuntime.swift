@@ -17,12 +17,12 @@ final class ProcessRuntime {
   private let logger: Logger
   private let deliver: ([PodRuntimeEvent]) -> Void
   private let supervisors: SupervisorProcesses
-  private let reserve: DiskReserve
-  private let archive: PodArchive
-  private let logs: NodeLogs
+  private let reserve: DiskSpaceReserve
+  private let archive: DeletedPodArchive
+  private let logs: PodLogDirectoryManager
   private var watch: DirectoryWatchSource?
   private var pods: [String: TrackedPod] = [:]
-  private var podsByToken: [DirectoryWatchSource.Token: String] = [:]
+  private var podsByToken: [DirectoryWatchSource.WatchToken: String] = [:]
   private var caller: ContainerCallRunner?
   private var exitCheck: RepeatingTimer?
 
@@ -30,13 +30,13 @@ final class ProcessRuntime {
 
   private struct TrackedPod {
     let directory: PodDirectory
-    let watch: DirectoryWatchSource.Token
+    let watch: DirectoryWatchSource.WatchToken
     var desiredState: DesiredPodState?
   }
 
   /// `deliver` is called synchronously, including from within `perform`.
   init(
-    _ configuration: AgentConfiguration, archive: PodArchive, loop: EventLoop, logger: Logger,
+    _ configuration: AgentConfiguration, archive: DeletedPodArchive, loop: EventLoop, logger: Logger,
     deliver: @escaping ([PodRuntimeEvent]) -> Void
   ) throws(Errno) {
     self.configuration = configuration
@@ -44,9 +44,9 @@ final class ProcessRuntime {
     self.loop = loop
     self.logger = logger
     self.deliver = deliver
-    reserve = DiskReserve(path: configuration.directory + "/reserve", logger: logger)
+    reserve = DiskSpaceReserve(path: configuration.directory + "/reserve", logger: logger)
     if configuration.runtime == .containers { reserve.allocate() }
-    logs = NodeLogs(configuration, logger: logger)
+    logs = PodLogDirectoryManager(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
     watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
@@ -63,7 +63,7 @@ final class ProcessRuntime {
     }
     exitCheck = loop.scheduleRepeating(every: Self.exitCheckInterval) { [supervisors, logs] in
       deliver(supervisors.unrecordedExits())
-      logs.checkSpace()
+      logs.warnIfDiskFull()
     }
   }
 
@@ -78,7 +78,7 @@ final class ProcessRuntime {
 
   /// Reserves disk space again after a full disk released it, so that the next eviction can be
   /// saved.
-  func restoreReserve() {
+  func restoreDiskReserve() {
     if configuration.runtime == .containers { reserve.allocate() }
   }
 
@@ -94,13 +94,13 @@ final class ProcessRuntime {
     }
     var stored: [StoredPod] = []
     for uid in names.sorted() where Pod.isValidUID(uid) {
-      let directory = directory(uid)
+      let directory = podDirectory(uid)
       do throws(PodDirectoryError) {
         // The spec is missing if an agent exited after creating the directory but before saving the
         // spec.
         guard let spec = try directory.recoverSpec(logger: logger) else { continue }
-        logs.configure(directory, spec)
-        stored.append(try add(directory, spec))
+        logs.saveLogSettings(directory, spec)
+        stored.append(try trackPod(directory, spec))
       } catch {
         logger.error(
           "failed to load an existing pod from disk", ["pod": uid, "error": error.message])
@@ -109,24 +109,24 @@ final class ProcessRuntime {
     return stored
   }
 
-  private func directory(_ uid: String) -> PodDirectory {
+  private func podDirectory(_ uid: String) -> PodDirectory {
     PodDirectory("\(configuration.podsDirectory)/\(uid)")
   }
 
-  private func add(
+  private func trackPod(
     _ directory: PodDirectory, _ spec: StoredPodSpec
   ) throws(PodDirectoryError) -> StoredPod {
     guard let watch else { preconditionFailure("pods are added while the agent runs") }
-    let token: DirectoryWatchSource.Token
+    let token: DirectoryWatchSource.WatchToken
     do throws(Errno) {
-      token = try watch.add(directory.path)
+      token = try watch.addWatch(directory.path)
     } catch {
       throw .system(path: directory.path, error)
     }
     // A previous agent may have exited after writing the desired state but before notifying the
     // supervisor.
     try directory.notifySupervisor()
-    let (observedState, isSupervised) = try observe(directory)
+    let (observedState, isSupervised) = try readObservedState(directory)
     let desiredState = try directory.recoverDesiredState(after: observedState, logger: logger)
     let stored = StoredPod(
       uid: directory.uid, spec: spec, desiredState: desiredState, observedState: observedState,
@@ -154,7 +154,7 @@ final class ProcessRuntime {
   private func observationEvents(_ uid: String) -> [PodRuntimeEvent] {
     guard let directory = pods[uid]?.directory else { return [] }
     do throws(PodDirectoryError) {
-      let (observedState, isSupervised) = try observe(directory)
+      let (observedState, isSupervised) = try readObservedState(directory)
       if let observedState { archive.record(observedState, of: uid) }
       return [.observed(uid: uid, observedState, isSupervised: isSupervised)]
     } catch {
@@ -165,15 +165,15 @@ final class ProcessRuntime {
     }
   }
 
-  private func observe(
+  private func readObservedState(
     _ directory: PodDirectory
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
-    try supervisors.observe(directory) { [self] in deliver(observationEvents(directory.uid)) }
+    try supervisors.readObservedState(directory) { [self] in deliver(observationEvents(directory.uid)) }
   }
 
   /// Call this on SIGCHLD.
-  func childrenChanged() {
-    supervisors.reap { caller?.childExited(pid: $0, exit: $1) }
+  func handleChildSignal() {
+    supervisors.reapChildren { caller?.childExited(pid: $0, exit: $1) }
   }
 
   // MARK: - Commands
@@ -189,14 +189,14 @@ final class ProcessRuntime {
   }
 
   private func saveSpec(_ uid: String, _ spec: StoredPodSpec) {
-    let directory = directory(uid)
+    let directory = podDirectory(uid)
     do throws(PodDirectoryError) {
       if pods[uid] == nil { try directory.create() }
       try reserve.retryingIfDiskFull { () throws(PodDirectoryError) in try directory.write(spec) }
-      logs.configure(directory, spec)
+      logs.saveLogSettings(directory, spec)
       let stored =
         pods[uid] == nil
-        ? try add(directory, spec) : StoredPod(uid: uid, spec: spec)
+        ? try trackPod(directory, spec) : StoredPod(uid: uid, spec: spec)
       archive.startHistory(of: uid)
       deliver([.specSaved(stored)])
     } catch {
@@ -209,7 +209,7 @@ final class ProcessRuntime {
   private func saveDesiredState(_ uid: String, _ desiredState: DesiredPodState) {
     do throws(PodDirectoryError) {
       try reserve.retryingIfDiskFull { () throws(PodDirectoryError) in
-        try directory(uid).write(desiredState)
+        try podDirectory(uid).write(desiredState)
       }
       pods[uid]?.desiredState = desiredState
       deliver([.desiredStateSaved(uid: uid, desiredState)])
@@ -227,7 +227,7 @@ final class ProcessRuntime {
       return
     }
     do throws(PodDirectoryError) {
-      guard try PodDirectory.unlessCorrupt(directory.readDesiredState) == nil else { return }
+      guard try PodDirectory.nilIfCorrupt(directory.readDesiredState) == nil else { return }
       directory.saveCorruptCopy(PodDirectory.desiredStateFileName, logger: logger)
       try directory.write(desiredState)
     } catch {
@@ -239,7 +239,7 @@ final class ProcessRuntime {
 
   private func startSupervisor(_ uid: String) {
     restoreDesiredState(of: uid)
-    supervisors.start(for: directory(uid)) { [self] end in
+    supervisors.startSupervisor(for: podDirectory(uid)) { [self] end in
       deliver(observationEvents(uid) + [.supervisorExited(uid: uid, end)])
     }
   }
@@ -249,8 +249,8 @@ final class ProcessRuntime {
     podsByToken[tracked.watch] = nil
     supervisors.removePod(tracked.directory)
     do throws(Errno) {
-      try archive.add(tracked.directory)
-      restoreReserve()
+      try archive.archivePod(tracked.directory)
+      restoreDiskReserve()
     } catch {
       logger.error("failed to remove the pod directory", ["pod": uid, "error": error])
     }

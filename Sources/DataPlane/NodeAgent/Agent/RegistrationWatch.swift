@@ -5,13 +5,13 @@ import NodeAgentCore
 import StoreClient
 
 /// Runs a `RegistrationTracker` on the agent's event loop.
-final class RegistrationWatch {
+final class NodeRegistrationWatch {
   private let node: String
   private let client: StoreClient
   private let loop: EventLoop
   private let logger: Logger
-  private var state = RegistrationTracker.State.unregistered
-  private var running: (host: CoreHost<RegistrationTracker>, caller: StoreCaller)?
+  private var state = NodeRegistrationTracker.State.unregistered
+  private var running: (host: CoreHost<NodeRegistrationTracker>, caller: StoreEffectExecutor)?
   var onChange: (() -> Void)?
 
   init(node: String, client: StoreClient, loop: EventLoop, logger: Logger) {
@@ -25,15 +25,15 @@ final class RegistrationWatch {
   func restart() {
     close()
     let host = CoreHost(
-      RegistrationTracker(node: node, state: state, entropy: Machine.randomWord()), on: loop)
-    let caller = StoreCaller(client: client, logger: logger) { [weak host] in
+      NodeRegistrationTracker(node: node, state: state, entropy: Machine.randomUInt64()), on: loop)
+    let caller = StoreEffectExecutor(client: client, logger: logger) { [weak host] in
       host?.enqueue(.store($0))
     }
     host.setEffectHandler { [weak self, weak host] effect in
       switch effect {
       case .store(let effect): caller.perform(effect)
-      case .changed(let state): self?.update(state)
-      case .wake(let due): host?.wake(at: due)
+      case .changed(let state): self?.handleStateChange(state)
+      case .wake(let due): host?.scheduleTick(at: due)
       }
     }
     running = (host, caller)
@@ -46,7 +46,7 @@ final class RegistrationWatch {
     caller.close()
   }
 
-  private func update(_ newState: RegistrationTracker.State) {
+  private func handleStateChange(_ newState: NodeRegistrationTracker.State) {
     state = newState
     if state == .deleted {
       logger.warn(

@@ -24,7 +24,7 @@ final class StorageMonitor {
       guard let self, !exchange(&isChecking, with: true) else { return }
       let (pods, directory, lock) = (pods(), configuration.directory, configuration.lockPath)
       loop.offload(to: worker) {
-        ProcessProblems.set(Self.fullClaims(of: pods, beside: directory), of: "volumes")
+        ProcessProblems.set(Self.findFullClaims(of: pods, beside: directory), of: "volumes")
         return Files.writeFailure(ofExisting: lock).map {
           "the disk of \(directory) is not writable: \($0.description.lowercased())"
         }
@@ -39,10 +39,10 @@ final class StorageMonitor {
   func close() { timer?.cancel() }
 
   /// A claim that is only a directory on the node's disk is covered by that disk's checks.
-  private static func fullClaims(of pods: [RunningPod], beside directory: String) -> [Problem] {
+  private static func findFullClaims(of pods: [RunningPod], beside directory: String) -> [OperationalProblem] {
     let device = try? Files.status(directory).device
     let problems = pods.flatMap { pod in
-      pod.fullClaims { (try? Files.status($0).device) == device ? nil : VolumeStats.read(at: $0) }
+      pod.fullClaimProblems { (try? Files.status($0).device) == device ? nil : VolumeStats.read(at: $0) }
     }
     return Set(problems).sorted { $0.subject < $1.subject }
   }

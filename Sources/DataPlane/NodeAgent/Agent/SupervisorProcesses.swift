@@ -14,10 +14,10 @@ final class SupervisorProcesses {
   /// The pods whose supervisor is a child of this agent.
   private var podsWithChild: Set<PodDirectory> = []
   /// The supervisors that a previous agent started.
-  private var adopted: [PodDirectory: AdoptedSupervisor] = [:]
+  private var adopted: [PodDirectory: AdoptedSupervisorWatch] = [:]
   private var observedStates: [PodDirectory: ObservedPodState] = [:]
 
-  private enum AdoptedSupervisor {
+  private enum AdoptedSupervisorWatch {
     case watched(ProcessWatcher)
     /// The lock is being acquired or released, and its file does not identify the holder yet.
     case retrying(LoopTimer)
@@ -36,9 +36,9 @@ final class SupervisorProcesses {
 
   /// Starts a supervisor. `onExit` is called once, synchronously if the supervisor cannot be
   /// started.
-  func start(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
+  func startSupervisor(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
-      let pid = try runningTemplate(in: Files.directory(of: pod.path)).startSupervisor(for: pod)
+      let pid = try ensureTemplateProcess(in: Files.directory(of: pod.path)).startSupervisor(for: pod)
       podsWithChild.insert(pod)
       children.watch(pid) { [self] exit in
         podsWithChild.remove(pod)
@@ -46,7 +46,7 @@ final class SupervisorProcesses {
       }
     } catch {
       // A late response must not be mistaken for the response to the next request.
-      stopTemplate()
+      stopTemplateProcess()
       logger.error(
         "failed to start a pod supervisor (the process that runs a pod's containers)",
         ["pod": pod.uid, "error": error])
@@ -54,7 +54,7 @@ final class SupervisorProcesses {
     }
   }
 
-  private func runningTemplate(in podsDirectory: String) throws(Errno) -> SupervisorTemplateClient {
+  private func ensureTemplateProcess(in podsDirectory: String) throws(Errno) -> SupervisorTemplateClient {
     if let template { return template }
     let started = try SupervisorTemplateClient(executable: executable, podsDirectory: podsDirectory)
     template = started
@@ -62,7 +62,7 @@ final class SupervisorProcesses {
     return started
   }
 
-  private func stopTemplate() {
+  private func stopTemplateProcess() {
     guard let process = template.take()?.process else { return }
     children.unwatch(process.pid)
     do throws(Errno) {
@@ -98,7 +98,7 @@ final class SupervisorProcesses {
 
   /// Reads a pod's observed state and whether a supervisor holds its lock. If that supervisor is
   /// not a child process, `onChange` is called when it may have exited.
-  func observe(
+  func readObservedState(
     _ pod: PodDirectory, onChange: @escaping () -> Void
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
     // Check the lock first: a state read before the supervisor exits might not be its final one.
@@ -106,7 +106,7 @@ final class SupervisorProcesses {
     if !isSupervised, !podsWithChild.contains(pod) {
       observedStates[pod] = try pod.recoverObservedState(
         lastKnown: observedStates[pod], logger: logger)
-    } else if let record = try PodDirectory.unlessCorrupt(pod.readObservedState) {
+    } else if let record = try PodDirectory.nilIfCorrupt(pod.readObservedState) {
       observedStates[pod] = record
     } else if observedStates[pod] != nil {
       // Makes the supervisor rewrite its corrupt state file.
@@ -146,10 +146,10 @@ final class SupervisorProcesses {
   /// Watches the lock holder's process. Watching the lock file is not enough, because the kernel
   /// reports the close before it releases the lock.
   private func watchLockHolder(of pod: PodDirectory, onChange: @escaping () -> Void)
-    -> AdoptedSupervisor
+    -> AdoptedSupervisorWatch
   {
     do throws(Errno) {
-      guard let holder = try pod.lockHolder() else { throw .noProcess }
+      guard let holder = try pod.lockHolderProcess() else { throw .noProcess }
       return .watched(try ProcessWatcher(pid: holder.pid, loop: loop, onExit: onChange))
     } catch {
       return .retrying(loop.schedule(after: Self.handoverDelay, onChange))
@@ -170,14 +170,14 @@ final class SupervisorProcesses {
   }
 
   func close() {
-    stopTemplate()
+    stopTemplateProcess()
     for pod in adopted.keys { unwatch(pod) }
   }
 
   /// Call this on SIGCHLD. `other` is called for each exited child that is not a supervisor.
   /// Children of other threads are not reaped.
-  func reap(other: (Int32, ProcessExit) -> Void) {
-    children.reap { pid, exit in
+  func reapChildren(other: (Int32, ProcessExit) -> Void) {
+    children.reapChildren { pid, exit in
       recordExit(ofOrphan: pid, exit)
       other(pid, exit)
     }
@@ -189,9 +189,9 @@ final class SupervisorProcesses {
     for (pod, record) in observedStates {
       for container in record.containers {
         guard let process = container.running?.process, process.pid == pid else { continue }
-        let directory = AttemptDirectory(pod: pod, container: container.name)
+        let directory = ContainerAttemptDirectory(pod: pod, container: container.name)
         do throws(Errno) {
-          guard try process.hasExecuted(), directory.recordedExit(of: process) == nil else {
+          guard try process.hasCalledExec(), directory.recordedExit(of: process) == nil else {
             continue
           }
           try directory.write(ExitRecord(process: process, status: ProcessExitStatus(exit)))

@@ -34,7 +34,7 @@ final class SupervisorTemplateClient {
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
     try epoll.wait(milliseconds: Self.timeoutMilliseconds, into: &events)
     guard !events.isEmpty else { throw .timedOut }
-    guard let pid = Int32(try responses.read(SupervisorTemplate.messageBytesMax).text) else {
+    guard let pid = Int32(try responses.read(SupervisorTemplateProcess.messageBytesMax).text) else {
       throw .noProcess
     }
     guard pid > 0 else { throw Errno(rawValue: -pid) }

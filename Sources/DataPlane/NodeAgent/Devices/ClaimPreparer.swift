@@ -21,19 +21,19 @@ final class ClaimPreparer: Sendable {
     (self.node, self.client, self.registry) = (node, client, registry)
   }
 
-  static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(file(of: pod)) }
+  static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(claimsFilePath(of: pod)) }
 
   /// Prepares the claims, and returns the container's CDI devices.
-  func prepare(_ uses: [ClaimUse], for pod: PodDirectory) throws(HostFailure) -> [String] {
+  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure) -> [String] {
     guard !uses.isEmpty else { return [] }
     let claims = uses.map(\.claim)
     // A pod whose driver has never registered must not wait for that driver when it is deleted.
-    for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try driver(named: name) }
-    try recordsLock.with { _ throws(HostFailure) in
-      guard try Self.claims(of: pod) != claims else { return }
-      for other in try self.claims(excluding: pod) {
+    for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try findDriver(named: name) }
+    try recordsLock.withLock { _ throws(HostFailure) in
+      guard try Self.readClaims(of: pod) != claims else { return }
+      for other in try self.readAllClaims(excluding: pod) {
         // The scheduler reuses the devices of a force-deleted pod while it may still run.
-        guard let device = claims.lazy.compactMap({ $0.conflict(with: other) }).first else {
+        guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first else {
           continue
         }
         throw HostFailure(
@@ -45,8 +45,8 @@ final class ClaimPreparer: Sendable {
     var devices: [String] = []
     for use in uses {
       for name in use.claim.drivers.sorted() {
-        devices += try lock(of: name).with { _ throws(HostFailure) -> [String] in
-          let driver = try driver(named: name)
+        devices += try driverLock(of: name).withLock { _ throws(HostFailure) -> [String] in
+          let driver = try findDriver(named: name)
           return try driver.cdiDevices(
             in: client.send(driver.prepareCall(use.claim), to: driver.socket), for: use)
         }
@@ -57,13 +57,13 @@ final class ClaimPreparer: Sendable {
 
   /// Unprepares the claims of a pod whose containers have been removed, unless another pod uses
   /// them.
-  func release(_ pod: PodDirectory) throws(HostFailure) {
-    var remaining = try Self.claims(of: pod)
+  func unprepareClaims(_ pod: PodDirectory) throws(HostFailure) {
+    var remaining = try Self.readClaims(of: pod)
     while let claim = remaining.popLast() {
-      try holdingLocks(of: claim.drivers.sorted()[...]) { () throws(HostFailure) in
-        if try !claims(excluding: pod).contains(where: { $0.uid == claim.uid }) {
+      try withDriverLocks(of: claim.drivers.sorted()[...]) { () throws(HostFailure) in
+        if try !readAllClaims(excluding: pod).contains(where: { $0.uid == claim.uid }) {
           for name in claim.drivers.sorted() {
-            let driver = try driver(named: name)
+            let driver = try findDriver(named: name)
             try driver.checkUnprepared(
               client.send(driver.unprepareCall(claim), to: driver.socket), claim)
           }
@@ -74,25 +74,25 @@ final class ClaimPreparer: Sendable {
   }
 
   /// A claim has at most 32 drivers.
-  private func holdingLocks(of names: ArraySlice<String>, _ body: () throws(HostFailure) -> Void)
+  private func withDriverLocks(of names: ArraySlice<String>, _ body: () throws(HostFailure) -> Void)
     throws(HostFailure)
   {
     guard let name = names.first else { return try body() }
-    try lock(of: name).with { _ throws(HostFailure) in try holdingLocks(of: names.dropFirst(), body)
+    try driverLock(of: name).withLock { _ throws(HostFailure) in try withDriverLocks(of: names.dropFirst(), body)
     }
   }
 
-  private func lock(of driver: String) -> Guarded<Bool> {
-    driverLocks.with { locks in
+  private func driverLock(of driver: String) -> Guarded<Bool> {
+    driverLocks.withLock { locks in
       let lock = locks[driver] ?? Guarded(false)
       locks[driver] = lock
       return lock
     }
   }
 
-  private func driver(named name: String) throws(HostFailure) -> DRADriver {
-    let found: DRADriver? = try client.wait { [registry] in
-      registry.value.draDriver(named: name, completion: $0)
+  private func findDriver(named name: String) throws(HostFailure) -> DRADriver {
+    let found: DRADriver? = try client.waitSynchronously { [registry] in
+      registry.value.findDRADriver(named: name, completion: $0)
     }
     guard let found else {
       throw HostFailure("the DRA driver \(name) is not registered; check that it is running")
@@ -100,20 +100,20 @@ final class ClaimPreparer: Sendable {
     return found
   }
 
-  private func claims(excluding pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
-    Array(try node.pods().filter { $0.uid != pod.uid }.map(Self.claims).joined())
+  private func readAllClaims(excluding pod: PodDirectory) throws(HostFailure) -> [PodResourceClaimAllocation] {
+    Array(try node.listPodDirectories().filter { $0.uid != pod.uid }.map(Self.readClaims).joined())
   }
 
-  private static func file(of pod: PodDirectory) -> String { pod.path + "/claims" }
+  private static func claimsFilePath(of pod: PodDirectory) -> String { pod.path + "/claims" }
 
-  private static func claims(of pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
-    try readStateFile(file(of: pod), PodClaim.decode) ?? []
+  private static func readClaims(of pod: PodDirectory) throws(HostFailure) -> [PodResourceClaimAllocation] {
+    try readStateFile(claimsFilePath(of: pod), PodResourceClaimAllocation.decode) ?? []
   }
 
-  private static func write(_ claims: [PodClaim], for pod: PodDirectory) throws(HostFailure) {
-    try trying(to: "write \(file(of: pod))") { () throws(Errno) in
-      guard !claims.isEmpty else { return try Files.remove(file(of: pod)) }
-      try Files.replace(file(of: pod), with: PodClaim.encode(claims))
+  private static func write(_ claims: [PodResourceClaimAllocation], for pod: PodDirectory) throws(HostFailure) {
+    try withHostFailure(to: "write \(claimsFilePath(of: pod))") { () throws(Errno) in
+      guard !claims.isEmpty else { return try Files.remove(claimsFilePath(of: pod)) }
+      try Files.replace(claimsFilePath(of: pod), with: PodResourceClaimAllocation.encode(claims))
     }
   }
 }

@@ -25,73 +25,73 @@ final class DeviceAllocator: Sendable {
     throws(HostFailure)
     -> ContainerEdits
   {
-    var edits = cdiDevices.isEmpty ? ContainerEdits() : try Self.readSpecs().edits(for: cdiDevices)
+    var edits = cdiDevices.isEmpty ? ContainerEdits() : try Self.readCDISpecs().containerEdits(for: cdiDevices)
     for resource in plugins.resources.intersection(request.counts.keys).sorted() {
-      let allocation = try lock.with { _ throws(HostFailure) -> DeviceAllocation in
-        try self.allocation(of: resource, request, for: pod)
+      let allocation = try lock.withLock { _ throws(HostFailure) -> DeviceAllocation in
+        try self.ensureAllocation(of: resource, request, for: pod)
       }
       if allocation.requiresPreStart, case let plugin = try plugins.plugin(for: resource),
         let call = plugin.preStartCall(allocation.ids)
       {
         try client.send(call, to: plugin.socket)
       }
-      edits.append(try allocation.edits(onHost: kubelet.onHost, specs: Self.readSpecs))
+      edits.append(try allocation.containerEdits(onHost: kubelet.translateToHostPath, specs: Self.readCDISpecs))
     }
     return edits
   }
 
   /// Frees the devices of a pod whose containers have been removed.
-  static func release(_ pod: PodDirectory) throws(HostFailure) {
-    try trying(to: "remove \(file(of: pod))") { () throws(Errno) in
-      _ = try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(file(of: pod)) }
+  static func releaseDevices(_ pod: PodDirectory) throws(HostFailure) {
+    try withHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
+      _ = try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(allocationsFilePath(of: pod)) }
     }
   }
 
-  private func allocation(of resource: String, _ request: DeviceRequest, for pod: PodDirectory)
+  private func ensureAllocation(of resource: String, _ request: DeviceRequest, for pod: PodDirectory)
     throws(HostFailure) -> DeviceAllocation
   {
-    let boot = try trying(to: "read the boot ID") { () throws(Errno) in try HostIdentity.bootID() }
-    let podAllocations = try Self.allocations(of: pod)
+    let boot = try withHostFailure(to: "read the boot ID") { () throws(Errno) in try HostIdentity.bootID() }
+    let podAllocations = try Self.readAllocations(of: pod)
     let existing = podAllocations.first {
       $0.container == request.container && $0.resource == resource
     }
     if let existing, existing.boot == boot { return existing }
     let plugin = try plugins.plugin(for: resource)
-    let others = try node.pods().filter { $0.uid != pod.uid }.map(Self.allocations)
-    let choice = try DeviceChoice(
+    let others = try node.listPodDirectories().filter { $0.uid != pod.uid }.map(Self.readAllocations)
+    let choice = try DeviceCandidates(
       of: resource, for: request, among: plugin.devices, own: podAllocations,
       others: Array(others.joined()))
     var preferred: [String] = []
-    if let call = plugin.preferenceCall(for: choice) {
-      preferred = try DevicePlugin.preferredIDs(client.send(call, to: plugin.socket))
+    if let call = plugin.preferredAllocationCall(for: choice) {
+      preferred = try DevicePlugin.parsePreferredDeviceIDs(client.send(call, to: plugin.socket))
     }
-    let ids = choice.ids(preferring: preferred)
+    let ids = choice.chooseDeviceIDs(preferring: preferred)
     let allocation = DeviceAllocation(
       of: ids, for: choice, by: plugin,
       response: try client.send(plugin.allocateCall(ids), to: plugin.socket), boot: boot)
     let bytes = DeviceAllocation.encode(podAllocations.filter { $0 != existing } + [allocation])
-    try trying(to: "write \(Self.file(of: pod))") { () throws(Errno) in
-      try Files.replace(Self.file(of: pod), with: bytes)
+    try withHostFailure(to: "write \(Self.allocationsFilePath(of: pod))") { () throws(Errno) in
+      try Files.replace(Self.allocationsFilePath(of: pod), with: bytes)
     }
     return allocation
   }
 
-  private static func file(of pod: PodDirectory) -> String { pod.path + "/devices" }
+  private static func allocationsFilePath(of pod: PodDirectory) -> String { pod.path + "/devices" }
 
-  private static func allocations(of pod: PodDirectory) throws(HostFailure) -> [DeviceAllocation] {
-    try readStateFile(file(of: pod), DeviceAllocation.decode) ?? []
+  private static func readAllocations(of pod: PodDirectory) throws(HostFailure) -> [DeviceAllocation] {
+    try readStateFile(allocationsFilePath(of: pod), DeviceAllocation.decode) ?? []
   }
 
-  private static func readSpecs() throws(HostFailure) -> CDISpecs {
+  private static func readCDISpecs() throws(HostFailure) -> CDISpecs {
     var specs = CDISpecs()
     for directory in CDISpecs.directories where Files.exists(directory) {
-      try trying(to: "read the CDI files in \(directory)") { () throws(Errno) in
+      try withHostFailure(to: "read the CDI files in \(directory)") { () throws(Errno) in
         for name in try Files.list(directory).sorted()
         where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
           let bytes = try ignoringErrno(.notFound) { () throws(Errno) in
             try Files.read("\(directory)/\(name)")
           }
-          if let bytes { specs.add(bytes, file: name, in: directory) }
+          if let bytes { specs.addSpecFile(bytes, file: name, in: directory) }
         }
       }
     }

@@ -14,9 +14,9 @@ final class DevicePlugins: Sendable {
   /// Serializes the writes of `file`.
   private let writing = Guarded(false)
   private let client: PluginClient
-  private let watches: LoopBound<DeviceWatches>
+  private let watches: LoopBound<DevicePluginWatches>
 
-  init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DeviceWatches>) throws(Errno)
+  init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DevicePluginWatches>) throws(Errno)
   {
     let file = node.path + "/device-resources"
     let text = try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(file).text }
@@ -24,7 +24,7 @@ final class DevicePlugins: Sendable {
     (self.file, self.client, self.watches) = (file, client, watches)
   }
 
-  var resources: Set<String> { known.with { $0 } }
+  var resources: Set<String> { known.withLock { $0 } }
 
   func connect(resource: String, socket: String) throws(HostFailure) {
     guard resource.contains(byte: "/"), !resource.contains(bytes: "kubernetes.io/"),
@@ -32,20 +32,20 @@ final class DevicePlugins: Sendable {
     else { throw HostFailure("\"\(resource)\" is not the name of an extended resource") }
     let plugin = DevicePlugin(
       socket: socket, options: try client.send(DevicePlugin.optionsCall, to: socket))
-    try writing.with { _ throws(HostFailure) in
+    try writing.withLock { _ throws(HostFailure) in
       guard !resources.contains(resource) else { return }
       let text = resources.union([resource]).sorted().map { $0 + "\n" }.joined()
-      try trying(to: "write \(file)") { () throws(Errno) in
+      try withHostFailure(to: "write \(file)") { () throws(Errno) in
         try Files.replace(file, with: Bytes(text))
       }
-      known.with { _ = $0.insert(resource) }
+      known.withLock { _ = $0.insert(resource) }
     }
     client.loop.submit { [watches] in watches.value.watch(plugin, for: resource) }
   }
 
   /// Returns the plugin with its current devices. Throws if it is not connected.
   func plugin(for resource: String) throws(HostFailure) -> DevicePlugin {
-    let plugin: DevicePlugin? = try client.wait { [watches] in
+    let plugin: DevicePlugin? = try client.waitSynchronously { [watches] in
       $0(watches.value.plugin(for: resource))
     }
     guard let plugin else {

@@ -7,7 +7,7 @@ import Transport
 
 /// The gRPC server at `device-plugins/kubelet.sock`, with which device plugins register. Use it
 /// only on the loop's thread.
-final class DeviceRegistration: HTTPServerDelegate {
+final class DevicePluginRegistrationServer: HTTPServerDelegate {
   private let directory: String
   private let plugins: DevicePlugins
   private let workers: WorkerPool
@@ -19,7 +19,7 @@ final class DeviceRegistration: HTTPServerDelegate {
     _ kubelet: KubeletDirectory, plugins: DevicePlugins, workers: WorkerPool, loop: EventLoop,
     logger: Logger
   ) throws(Errno) {
-    directory = kubelet.onHost(KubeletPath.devicePlugins)
+    directory = kubelet.translateToHostPath(KubeletPath.devicePlugins)
     (self.plugins, self.workers, self.loop, self.logger) = (plugins, workers, loop, logger)
     // Plugins register again when their socket is removed, or when this one is created.
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
@@ -46,7 +46,7 @@ final class DeviceRegistration: HTTPServerDelegate {
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
     loop.offload(to: workers) { [plugins, directory] in
       Result { () throws(HostFailure) in
-        let (resource, endpoint) = try DevicePlugin.registration(PluginMessage(decoding: message))
+        let (resource, endpoint) = try DevicePlugin.parseRegistration(PluginMessage(decoding: message))
         try plugins.connect(resource: resource, socket: "\(directory)/\(endpoint)")
       }
     } completion: { [self] result in

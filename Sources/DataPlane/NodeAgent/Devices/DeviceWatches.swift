@@ -4,7 +4,7 @@ import NodeAgentCore
 import Transport
 
 /// The ListAndWatch streams of the device plugins. Use it only on the loop's thread.
-final class DeviceWatches {
+final class DevicePluginWatches {
   var onChange: () -> Void = {}
   private let client: PluginClient
   private let logger: Logger
@@ -18,21 +18,21 @@ final class DeviceWatches {
 
   func plugin(for resource: String) -> DevicePlugin? { connected[resource]?.plugin }
 
-  func count(of resource: String) -> NodeReport.DeviceCount {
+  func deviceCount(of resource: String) -> NodeReport.DeviceCount {
     let healthy = plugin(for: resource)?.devices.values.count { $0 } ?? 0
     return NodeReport.DeviceCount(total: totals[resource] ?? 0, healthy: healthy)
   }
 
   /// Watches a plugin's devices. The plugin replaces an earlier one for the same resource.
   func watch(_ plugin: DevicePlugin, for resource: String) {
-    let connection = client.connection(to: plugin.socket)
+    let connection = client.grpcClient(to: plugin.socket)
     connected.updateValue((plugin, connection), forKey: resource)?.connection.close()
-    let call = connection.start(Bytes("/" + DevicePlugin.watchMethod), timeout: nil) {
+    let call = connection.startCall(Bytes("/" + DevicePlugin.watchMethod), timeout: nil) {
       [weak self, weak connection] event in
       guard let self, let connection, connected[resource]?.connection === connection else { return }
       switch event {
       case .opened, .writable: break
-      case .message(let bytes): update(resource, with: bytes)
+      case .message(let bytes): updateDevices(resource, with: bytes)
       case .ended: disconnect(resource, because: "the device plugin has closed the connection")
       }
     }
@@ -45,15 +45,15 @@ final class DeviceWatches {
     for resource in connected.keys { connected.removeValue(forKey: resource)?.connection.close() }
   }
 
-  private func update(_ resource: String, with bytes: Bytes) {
-    let before = count(of: resource)
+  private func updateDevices(_ resource: String, with bytes: Bytes) {
+    let before = deviceCount(of: resource)
     do throws(HostFailure) {
-      try connected[resource]?.plugin.update(PluginMessage(decoding: bytes))
+      try connected[resource]?.plugin.updateDevices(PluginMessage(decoding: bytes))
     } catch {
       return disconnect(resource, because: error.message)
     }
     totals[resource] = plugin(for: resource)?.devices.count
-    if count(of: resource) != before { onChange() }
+    if deviceCount(of: resource) != before { onChange() }
   }
 
   private func disconnect(_ resource: String, because reason: String) {

@@ -8,36 +8,36 @@ enum HugePagePools {
 
   /// Returns the number of pages by page size in bytes. Without the hugetlb cgroup controller there
   /// are none, because no limit could be enforced.
-  static func counts(_ hierarchy: CgroupHierarchy) -> [Int64: Int64] {
+  static func pageCountsBySize(_ hierarchy: CgroupHierarchy) -> [Int64: Int64] {
     // A kernel without huge pages does not have the directory.
-    guard mount(in: hierarchy) != nil, let names = try? Files.list(directory) else { return [:] }
+    guard hugetlbMountPoint(in: hierarchy) != nil, let names = try? Files.list(directory) else { return [:] }
     return names.reduce(into: [:]) { counts, name in
       guard let kibibytes = name.removingPrefix("hugepages-").flatMap({ Int64($0.dropLast(2)) })
       else { return }
-      let text = Files.kernelText("\(directory)/\(name)/nr_hugepages")
+      let text = Files.readKernelFile("\(directory)/\(name)/nr_hugepages")
       counts[kibibytes << 10] = Int64(text.prefix { $0.isNumber }) ?? 0
     }
   }
 
   /// Creates a container's cgroup with its limits. Sizes that it did not request get 0.
-  static func limit(group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy)
+  static func createLimitedCgroup(group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy)
     throws(HostFailure)
   {
-    let sizes = counts(hierarchy).filter { $0.value > 0 }.keys
+    let sizes = pageCountsBySize(hierarchy).filter { $0.value > 0 }.keys
     if let missing = limits.keys.sorted().first(where: { !sizes.contains($0) }) {
-      throw HostFailure("the node has no \(HugePages.resource(pageBytes: missing))")
+      throw HostFailure("the node has no \(HugePages.resourceName(pageBytes: missing))")
     }
-    guard !sizes.isEmpty, let mount = mount(in: hierarchy) else { return }
+    guard !sizes.isEmpty, let mount = hugetlbMountPoint(in: hierarchy) else { return }
     let (group, isV2) = (mount + path, mount == hierarchy.unifiedMount)
-    try trying(to: "set the huge page limits in \(group)") { () throws(Errno) in
+    try withHostFailure(to: "set the huge page limits in \(group)") { () throws(Errno) in
       try Files.makeDirectories(group, mode: 0o755)
-      if let failure = hierarchy.delegate(["hugetlb"], below: Files.directory(of: group)).first {
+      if let failure = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group)).first {
         throw failure.cause
       }
       // With the limit on reservations, mmap(2) fails. Otherwise a later access would get SIGBUS.
       for size in sizes {
         for kind in ["", "rsvd."] {
-          let name = "hugetlb.\(HugePages.cgroupName(pageBytes: size)).\(kind)"
+          let name = "hugetlb.\(HugePages.cgroupPageSizeName(pageBytes: size)).\(kind)"
           let file = try Files.open("\(group)/\(name)\(isV2 ? "max" : "limit_in_bytes")", .write)
           try file.write(Bytes("\(limits[size] ?? 0)"))
         }
@@ -45,7 +45,7 @@ enum HugePagePools {
     }
   }
 
-  private static func mount(in hierarchy: CgroupHierarchy) -> String? {
+  private static func hugetlbMountPoint(in hierarchy: CgroupHierarchy) -> String? {
     hierarchy.controllerMounts["hugetlb"]
       ?? (hierarchy.unifiedControllers.contains("hugetlb") ? hierarchy.unifiedMount : nil)
   }

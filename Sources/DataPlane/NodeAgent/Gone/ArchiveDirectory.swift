@@ -11,18 +11,18 @@ import PodHistory
 ///
 /// Files are not synced, so that pod starts never wait for them. A file that a power failure has
 /// corrupted is skipped until it expires.
-struct ArchiveDirectory: Sendable {
+struct DeletedPodDirectory: Sendable {
   private let historiesPath: String
   private let pendingPath: String
   private let podsPath: String
 
   /// Identifies a deleted pod whose directory is waiting to be archived.
-  struct PendingPod: Sendable {
+  struct PodAwaitingArchival: Sendable {
     let uid: String
     let time: WallTime
   }
 
-  struct File: Sendable {
+  struct ArchiveFile: Sendable {
     let name: DeletedPodFileName
     let bytes: Int
   }
@@ -40,7 +40,7 @@ struct ArchiveDirectory: Sendable {
 
   func savedHistories() throws(Errno) -> [String: PodHistory] {
     var saved: [String: PodHistory] = [:]
-    for uid in try names(in: historiesPath) {
+    for uid in try listEntryNames(in: historiesPath) {
       saved[uid] = PodHistory(file: try Files.read("\(historiesPath)/\(uid)"))
     }
     return saved
@@ -58,18 +58,18 @@ struct ArchiveDirectory: Sendable {
   // MARK: - Pending pods
 
   /// Atomically moves the pod's directory out of the node's `pods` directory.
-  func moveToPending(_ pod: PodDirectory) throws(Errno) -> PendingPod {
-    let pending = PendingPod(uid: pod.uid, time: Machine.wallTime())
+  func moveToPending(_ pod: PodDirectory) throws(Errno) -> PodAwaitingArchival {
+    let pending = PodAwaitingArchival(uid: pod.uid, time: Machine.wallTime())
     try ensureDirectory(pendingPath)
     try Files.rename(pod.path, to: directory(of: pending).path)
     return pending
   }
 
-  func pendingPods() throws(Errno) -> [PendingPod] {
-    try names(in: pendingPath).sorted().compactMap { name in
+  func pendingPods() throws(Errno) -> [PodAwaitingArchival] {
+    try listEntryNames(in: pendingPath).sorted().compactMap { name in
       let parts = name.split(byte: "_", maxSplits: 1)
       guard parts.count == 2, let time = Int64(parts[0]) else { return nil }
-      return PendingPod(uid: String(parts[1]), time: WallTime(milliseconds: time))
+      return PodAwaitingArchival(uid: String(parts[1]), time: WallTime(milliseconds: time))
     }
   }
 
@@ -78,14 +78,14 @@ struct ArchiveDirectory: Sendable {
   }
 
   /// Writes the pod's archive file. Returns nil if the directory contains no readable pod.
-  func archive(_ pending: PendingPod, history: PodHistory) throws -> File? {
+  func archive(_ pending: PodAwaitingArchival, history: PodHistory) throws -> ArchiveFile? {
     let directory = directory(of: pending)
     guard let spec = try directory.readSpec() else { return nil }
     let stored = StoredPod(
       uid: pending.uid, spec: spec, desiredState: try directory.readDesiredState(),
       observedState: try directory.readObservedState())
     let pod = DeletedPod(stored, history: history, deletedAt: pending.time) { container, attempt in
-      Self.lastLines(of: directory.logPath(container: container, attempt: attempt))
+      Self.readLastLogLines(of: directory.logPath(container: container, attempt: attempt))
     }
     guard let pod, let name = DeletedPodFileName(of: pod) else { return nil }
     // If a crash or a full disk interrupts the write, the temporary file is removed with the pod's
@@ -94,24 +94,24 @@ struct ArchiveDirectory: Sendable {
     try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600).write(file)
     try ensureDirectory(podsPath)
     try Files.rename(temporaryPath, to: path(of: name))
-    return File(name: name, bytes: file.count)
+    return ArchiveFile(name: name, bytes: file.count)
   }
 
-  func remove(_ pending: PendingPod) throws(Errno) {
+  func remove(_ pending: PodAwaitingArchival) throws(Errno) {
     try directory(of: pending).remove()
     try removeHistory(of: pending.uid)
   }
 
-  private func directory(of pending: PendingPod) -> PodDirectory {
+  private func directory(of pending: PodAwaitingArchival) -> PodDirectory {
     PodDirectory("\(pendingPath)/\(pending.time.milliseconds)_\(pending.uid)")
   }
 
-  private static func lastLines(of path: String) -> Bytes {
+  private static func readLastLogLines(of path: String) -> Bytes {
     var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
     do throws(Errno) {
       let reader = try LogFileReader(path: path, tailLines: LogTail.linesMax)
-      while case let bytes = try reader.read(), !bytes.isEmpty { lines.append(bytes, into: &text) }
+      while case let bytes = try reader.readNextChunk(), !bytes.isEmpty { lines.append(bytes, into: &text) }
     } catch {
       text.write(Bytes("(the log cannot be read: \(error))\n"))
     }
@@ -121,9 +121,9 @@ struct ArchiveDirectory: Sendable {
   // MARK: - Pods
 
   /// Returns the archive files, oldest first.
-  func files() throws(Errno) -> [File] {
+  func listArchiveFiles() throws(Errno) -> [ArchiveFile] {
     try fileNames().map { name throws(Errno) in
-      File(name: name, bytes: Int(clamping: try Files.status(path(of: name)).size))
+      ArchiveFile(name: name, bytes: Int(clamping: try Files.status(path(of: name)).size))
     }
   }
 
@@ -134,7 +134,7 @@ struct ArchiveDirectory: Sendable {
     var list = DeletedPodList()
     for name in try fileNames().reversed() where !name.isExpired(at: now) {
       guard query.namespace.isEmpty || query.namespace == name.namespace,
-        let summary = try summary(in: name), query.matches(summary)
+        let summary = try readSummary(in: name), query.matches(summary)
       else { continue }
       list.isTruncated = list.pods.count == query.limit
       if list.isTruncated { break }
@@ -144,19 +144,19 @@ struct ArchiveDirectory: Sendable {
     return list
   }
 
-  private func summary(in name: DeletedPodFileName) throws(Errno) -> DeletedPod? {
+  private func readSummary(in name: DeletedPodFileName) throws(Errno) -> DeletedPod? {
     let head = try Files.open(path(of: name), .read).read(Self.summaryBytes, at: 0)
     if let summary = DeletedPod(summaryIn: head) { return summary }
     return DeletedPod(summaryIn: try Files.read(path(of: name)))
   }
 
   private func fileNames() throws(Errno) -> [DeletedPodFileName] {
-    try names(in: podsPath).compactMap { DeletedPodFileName($0) }.sorted()
+    try listEntryNames(in: podsPath).compactMap { DeletedPodFileName($0) }.sorted()
   }
 
   private func path(of name: DeletedPodFileName) -> String { "\(podsPath)/\(name.text)" }
 
-  private func names(in directory: String) throws(Errno) -> [String] {
+  private func listEntryNames(in directory: String) throws(Errno) -> [String] {
     Files.exists(directory) ? try Files.list(directory) : []
   }
 

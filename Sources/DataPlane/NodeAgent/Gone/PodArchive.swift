@@ -13,8 +13,8 @@ import PodHistory
 /// Only the rename runs on the loop. One worker does the rest in order, so a search finds every pod
 /// that was deleted before it. Failures are logged and never block a pod. All methods must be
 /// called on the loop's thread.
-final class PodArchive {
-  private let directory: ArchiveDirectory
+final class DeletedPodArchive {
+  private let directory: DeletedPodDirectory
   private let loop: EventLoop
   private let logger: Logger
   private let worker: WorkerPool
@@ -30,7 +30,7 @@ final class PodArchive {
   private static let searchesMax = 32
 
   init(of node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {
-    directory = ArchiveDirectory(of: node)
+    directory = DeletedPodDirectory(of: node)
     self.loop = loop
     self.logger = logger
     worker = try WorkerPool(threads: 1)
@@ -39,10 +39,10 @@ final class PodArchive {
   /// Resumes the work of the previous agent. `uids` lists the pods that still exist on the node.
   func start(with uids: [String]) {
     runOnWorker("list the archived logs and status of deleted pods") {
-      try $0.files()
+      try $0.listArchiveFiles()
     } then: { [self] in
-      $0.forEach(retain)
-      remove(retention.expire(at: Machine.wallTime()))
+      $0.forEach(applyRetention)
+      removeArchiveFiles(retention.removeExpiredFiles(at: Machine.wallTime()))
     }
     do throws(Errno) {
       var saved = try directory.savedHistories()
@@ -60,7 +60,7 @@ final class PodArchive {
     timer = loop.scheduleRepeating(every: Self.syncInterval) { [weak self] in
       guard let self else { return }
       if !unsaved.isEmpty { saveHistories {} }
-      remove(retention.expire(at: Machine.wallTime()))
+      removeArchiveFiles(retention.removeExpiredFiles(at: Machine.wallTime()))
     }
   }
 
@@ -109,7 +109,7 @@ final class PodArchive {
 
   /// Archives the directory of a pod that is no longer running. If the directory cannot be moved,
   /// for example on a full disk, it is removed.
-  func add(_ pod: PodDirectory) throws(Errno) {
+  func archivePod(_ pod: PodDirectory) throws(Errno) {
     let history = histories.removeValue(forKey: pod.uid)
     do {
       archive(try directory.moveToPending(pod), history: history)
@@ -134,20 +134,20 @@ final class PodArchive {
     }
   }
 
-  private func archive(_ pending: ArchiveDirectory.PendingPod, history: PodHistory?) {
+  private func archive(_ pending: DeletedPodDirectory.PodAwaitingArchival, history: PodHistory?) {
     runOnWorker("archive the logs and status of a deleted pod") { directory in
       try directory.archive(pending, history: history ?? PodHistory())
     } then: { [self] file in
-      if let file { retain(file) }
+      if let file { applyRetention(file) }
     }
     runOnWorker("remove the pod directory") { try $0.remove(pending) }
   }
 
-  private func retain(_ file: ArchiveDirectory.File) {
-    remove(retention.add(file.name, bytes: file.bytes))
+  private func applyRetention(_ file: DeletedPodDirectory.ArchiveFile) {
+    removeArchiveFiles(retention.addFile(file.name, bytes: file.bytes))
   }
 
-  private func remove(_ names: [DeletedPodFileName]) {
+  private func removeArchiveFiles(_ names: [DeletedPodFileName]) {
     for name in names {
       runOnWorker("remove the archived logs and status of a deleted pod") { try $0.remove(name) }
     }
@@ -155,7 +155,7 @@ final class PodArchive {
 
   /// Runs `body` on the worker. If it fails, that is logged and `completion` is not called.
   private func runOnWorker<Value: Sendable>(
-    _ action: String, _ body: @escaping @Sendable (ArchiveDirectory) throws -> Value,
+    _ action: String, _ body: @escaping @Sendable (DeletedPodDirectory) throws -> Value,
     then completion: @escaping (Value) -> Void = { _ in }
   ) {
     loop.offload(to: worker) { [directory] in

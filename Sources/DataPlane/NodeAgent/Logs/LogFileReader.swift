@@ -6,10 +6,10 @@ import Linux
 final class LogFileReader {
   /// The current file, which is not a link.
   private let path: String
-  private var file: OpenLog?
+  private var file: OpenLogFile?
   private var offset: UInt64 = 0
 
-  private final class OpenLog {
+  private final class OpenLogFile {
     let descriptor: FileDescriptor
     let inode: UInt64
 
@@ -24,12 +24,12 @@ final class LogFileReader {
 
   /// Starts at the beginning, or before the last `tailLines` lines. A missing log is empty.
   init(path: String, tailLines: Int?) throws(Errno) {
-    self.path = PodLogFiles.resolve(path)
-    if let tailLines { try seek(before: tailLines) } else { file = try nextFile() }
+    self.path = PodLogFiles.resolveLogPath(path)
+    if let tailLines { try seekFromEnd(before: tailLines) } else { file = try openNextFile() }
   }
 
-  private static func open(_ path: String) throws(Errno) -> OpenLog? {
-    try ignoringErrno(.notFound) { () throws(Errno) in try OpenLog(path) }
+  private static func openIfExists(_ path: String) throws(Errno) -> OpenLogFile? {
+    try ignoringErrno(.notFound) { () throws(Errno) in try OpenLogFile(path) }
   }
 
   /// Oldest first. Call it after opening the current file, so that a rotation skips no file.
@@ -46,20 +46,20 @@ final class LogFileReader {
 
   // MARK: - Tail
 
-  private func seek(before lines: Int) throws(Errno) {
+  private func seekFromEnd(before lines: Int) throws(Errno) {
     var missing = lines
-    file = try Self.open(path)
+    file = try Self.openIfExists(path)
     let older = try rotatedFiles().prefix { $0.status.inode != file?.inode }
     if let file { offset = try Self.tailOffset(of: &missing, in: file) }
     for rotated in older.reversed() where missing > 0 || file == nil {
-      guard let log = try Self.open(rotated.path) else { return }
+      guard let log = try Self.openIfExists(rotated.path) else { return }
       file = log
       offset = try Self.tailOffset(of: &missing, in: log)
     }
   }
 
   /// Returns the offset of the last `lines` lines, and subtracts the lines found from `lines`.
-  private static func tailOffset(of lines: inout Int, in log: OpenLog) throws(Errno) -> UInt64 {
+  private static func tailOffset(of lines: inout Int, in log: OpenLogFile) throws(Errno) -> UInt64 {
     let size = try log.descriptor.status().size
     if lines == 0 { return size }
     var end = size
@@ -85,18 +85,18 @@ final class LogFileReader {
   // MARK: - Reading
 
   /// Returns no bytes at the end of the log. A later call can return more.
-  func read() throws(Errno) -> Bytes {
+  func readNextChunk() throws(Errno) -> Bytes {
     while true {
       if let file, let bytes = try readChunk(file) { return bytes }
-      guard let next = try nextFile() else { return Bytes() }
+      guard let next = try openNextFile() else { return Bytes() }
       // The file may have grown between the last read and its rotation.
       if let file, let bytes = try readChunk(file) { return bytes }
       (file, offset) = (next, 0)
     }
   }
 
-  private func nextFile() throws(Errno) -> OpenLog? {
-    let current = try Self.open(path)
+  private func openNextFile() throws(Errno) -> OpenLogFile? {
+    let current = try Self.openIfExists(path)
     if let file, file.inode == current?.inode { return nil }
     var newer = try rotatedFiles()
     if let index = newer.lastIndex(where: { $0.status.inode == file?.inode }) {
@@ -106,12 +106,12 @@ final class LogFileReader {
       newer.removeAll { $0.status.modifiedNanoseconds <= modified }
     }
     for rotated in newer {
-      if let log = try Self.open(rotated.path) { return log }
+      if let log = try Self.openIfExists(rotated.path) { return log }
     }
     return current
   }
 
-  private func readChunk(_ log: OpenLog) throws(Errno) -> Bytes? {
+  private func readChunk(_ log: OpenLogFile) throws(Errno) -> Bytes? {
     let bytes = try log.descriptor.read(Self.readBytes, at: offset)
     offset += UInt64(bytes.count)
     return bytes.isEmpty ? nil : bytes

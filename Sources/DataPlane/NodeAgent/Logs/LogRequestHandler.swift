@@ -23,7 +23,7 @@ final class LogRequestHandler {
   private var watch: DirectoryWatchSource?
   private var streams: [HTTPStreamID: LogStream] = [:]
   /// The streams, by the watch on their log's directory.
-  private var streamsByWatch: [DirectoryWatchSource.Token: Set<HTTPStreamID>] = [:]
+  private var streamsByWatch: [DirectoryWatchSource.WatchToken: Set<HTTPStreamID>] = [:]
 
   init(
     server: HTTPServer, podsDirectory: String, locator: any PodLogLocator, loop: EventLoop,
@@ -49,7 +49,7 @@ final class LogRequestHandler {
 
   /// Call this when a pod's observed state has changed, because containers may have exited.
   func observedStateChanged() {
-    for id in streams.keys.sorted(by: Self.isOrderedBefore) { sendAvailable(id) }
+    for id in streams.keys.sorted(by: Self.isOrderedBefore) { sendAvailableData(id) }
   }
 
   private func handleChanges(_ changes: [DirectoryWatchSource.Change]) {
@@ -61,7 +61,7 @@ final class LogRequestHandler {
       }
       changedStreams.formUnion(streamsByWatch[token] ?? [])
     }
-    for id in changedStreams.sorted(by: Self.isOrderedBefore) { sendAvailable(id) }
+    for id in changedStreams.sorted(by: Self.isOrderedBefore) { sendAvailableData(id) }
   }
 
   private static func isOrderedBefore(_ left: HTTPStreamID, _ right: HTTPStreamID) -> Bool {
@@ -69,10 +69,10 @@ final class LogRequestHandler {
   }
 
   /// Sends the available log data, as fast as the client reads it.
-  func sendAvailable(_ id: HTTPStreamID) {
+  func sendAvailableData(_ id: HTTPStreamID) {
     guard let stream = streams[id], let sink = stream.sink else { return }
     while !sink.isCongested {
-      switch stream.next(locator) {
+      switch stream.readNext(locator) {
       case .bytes(let bytes): sink.send(bytes)
       case .pending: return
       case .end:
@@ -94,7 +94,7 @@ final class LogRequestHandler {
     guard streamsByWatch[token]?.isEmpty == true else { return }
     streamsByWatch[token] = nil
     do throws(Errno) {
-      try watch?.remove(token)
+      try watch?.removeWatch(token)
     } catch {
       // The directory was removed with its pod, which also removed the watch.
       logger.debug(
@@ -104,11 +104,11 @@ final class LogRequestHandler {
 
   // MARK: - Requests
 
-  func handle(
+  func handleLogRequest(
     _ request: HTTPRequest, namespace: String, pod: String, container: String, on id: HTTPStreamID
   ) {
     let options: ContainerLogOptions
-    do throws(ContainerLogOptions.InvalidParameter) {
+    do throws(ContainerLogOptions.InvalidParameterError) {
       options = try ContainerLogOptions(query: request.query.text, now: Machine.wallTime())
     } catch {
       return server.respond(
@@ -119,17 +119,17 @@ final class LogRequestHandler {
     }
     let attempt: Int
     do throws(PodLogInfo.LookupError) {
-      attempt = try info.attempt(container, previous: options.previous, of: pod)
+      attempt = try info.resolveAttempt(container, previous: options.previous, of: pod)
     } catch {
       switch error {
       case .notFound(let text): return server.respond(.notFound, text: text, on: id)
       case .badRequest(let text): return server.respond(.badRequest, text: text, on: id)
       }
     }
-    open(info, container, attempt, options, on: id)
+    openLogStream(info, container, attempt, options, on: id)
     guard let stream = streams[id] else { return }
     stream.sink = startResponse(request, on: id)
-    if stream.sink == nil { removeStream(id) } else { sendAvailable(id) }
+    if stream.sink == nil { removeStream(id) } else { sendAvailableData(id) }
   }
 
   /// Sends the response headers. Returns nil if the client has disconnected.
@@ -142,7 +142,7 @@ final class LogRequestHandler {
     return server.switchProtocols(codec.responseHeaders, on: id, to: socket) ? socket : nil
   }
 
-  private func open(
+  private func openLogStream(
     _ info: PodLogInfo, _ container: String, _ attempt: Int, _ options: ContainerLogOptions,
     on id: HTTPStreamID
   ) {
@@ -150,12 +150,12 @@ final class LogRequestHandler {
       .logPath(container: container, attempt: attempt)
     do throws(Errno) {
       let stream = try LogStream(
-        LogStream.Source(uid: info.uid, container: container, attempt: attempt, path: path),
+        LogStream.AttemptLog(uid: info.uid, container: container, attempt: attempt, path: path),
         options)
-      let directory = Files.directory(of: PodLogFiles.resolve(path))
+      let directory = Files.directory(of: PodLogFiles.resolveLogPath(path))
       if options.follow, Files.exists(directory) {
         // Watch before the first read, so that no later write is missed.
-        stream.watch = try watch?.add(directory, writes: true)
+        stream.watch = try watch?.addWatch(directory, writes: true)
         if let token = stream.watch { streamsByWatch[token, default: []].insert(id) }
       }
       streams[id] = stream

@@ -50,7 +50,7 @@ extension WebSocketLogSink: ChannelDelegate {
   func opened(_ channel: Channel) { self.channel = channel }
 
   func received(_ bytes: Bytes, on channel: Channel) {
-    let (reply, isLast) = codec.read(bytes)
+    let (reply, isLast) = codec.handleClientBytes(bytes)
     channel.send(reply)
     if isLast { channel.close() }
   }
@@ -60,7 +60,7 @@ extension WebSocketLogSink: ChannelDelegate {
   func congestionChanged(_ channel: Channel) {
     guard !channel.isCongested else { return channel.pauseReading() }
     channel.resumeReading()
-    handler?.sendAvailable(id)
+    handler?.sendAvailableData(id)
   }
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {

@@ -5,24 +5,24 @@ import NodeAgentCore
 
 /// The state of one client's read of one log.
 final class LogStream {
-  private let source: Source
+  private let source: AttemptLog
   private let follow: Bool
   private var reader: LogFileReader?
   private var lines: CRILogDecoder
   /// The watch on the log's directory, if the client follows the log.
-  var watch: DirectoryWatchSource.Token?
+  var watch: DirectoryWatchSource.WatchToken?
   /// Nil until the response headers have been sent.
   var sink: (any LogSink)?
 
   /// The log of one attempt.
-  struct Source {
+  struct AttemptLog {
     let uid: String
     let container: String
     let attempt: Int
     let path: String
   }
 
-  enum Next {
+  enum LogReadResult {
     case bytes(Bytes)
     /// No data is available now, but more may be written.
     case pending
@@ -30,7 +30,7 @@ final class LogStream {
     case failed(Errno)
   }
 
-  init(_ source: Source, _ options: ContainerLogOptions) throws(Errno) {
+  init(_ source: AttemptLog, _ options: ContainerLogOptions) throws(Errno) {
     self.source = source
     follow = options.follow
     reader = try LogFileReader(path: source.path, tailLines: options.tailLines)
@@ -41,7 +41,7 @@ final class LogStream {
 
   func close() { reader = nil }
 
-  func next(_ locator: any PodLogLocator) -> Next {
+  func readNext(_ locator: any PodLogLocator) -> LogReadResult {
     // Check the state before reading, so that all output of an exited container is read.
     let isRunning =
       follow
@@ -50,7 +50,7 @@ final class LogStream {
     var output = ByteBuffer()
     do throws(Errno) {
       while output.isEmpty, !lines.isDone {
-        guard let bytes = try reader?.read(), !bytes.isEmpty else {
+        guard let bytes = try reader?.readNextChunk(), !bytes.isEmpty else {
           return isRunning ? .pending : .end
         }
         lines.append(bytes, into: &output)

@@ -4,7 +4,7 @@ import Linux
 public import NodeAgentCore
 
 /// Chooses the location of each pod's container logs, and monitors `--pod-logs-dir`.
-final class NodeLogs {
+final class PodLogDirectoryManager {
   /// Nil if logs are stored in the pod directories.
   private let directory: String?
   private let rotation: LogRotation
@@ -42,7 +42,7 @@ final class NodeLogs {
 
   /// Saves the pod's log settings if they have changed. A pod keeps its first location, so that
   /// its logs can be found and removed after `--pod-logs-dir` has changed.
-  func configure(_ pod: PodDirectory, _ spec: StoredPodSpec) {
+  func saveLogSettings(_ pod: PodDirectory, _ spec: StoredPodSpec) {
     let saved = PodLogFiles(pod).settings
     var settings = saved
     settings.rotation = rotation
@@ -63,8 +63,8 @@ final class NodeLogs {
   }
 
   /// Logs a warning when the file system becomes full.
-  func checkSpace() {
-    guard let directory, case .success(let space) = Result(catching: { try Files.space(directory) })
+  func warnIfDiskFull() {
+    guard let directory, case .success(let space) = Result(catching: { try Files.fileSystemSpace(directory) })
     else { return }
     let wasFull = isFull
     isFull = space.availableBytes == 0
@@ -78,11 +78,11 @@ final class NodeLogs {
 extension NodeDirectory {
   /// Removes the container logs of all pods of this node. The node must be stopped.
   public func removeContainerLogs() throws(HostFailure) {
-    let pods = try resolved.pods()
-    try trying(to: "remove the container logs of \(path)") { () throws(Errno) in
-      for pod in pods { try PodLogFiles(pod).remove() }
-      for pod in try ArchiveDirectory(of: self).pendingDirectories() {
-        try PodLogFiles(pod).remove()
+    let pods = try resolved.listPodDirectories()
+    try withHostFailure(to: "remove the container logs of \(path)") { () throws(Errno) in
+      for pod in pods { try PodLogFiles(pod).removeAllLogs() }
+      for pod in try DeletedPodDirectory(of: self).pendingDirectories() {
+        try PodLogFiles(pod).removeAllLogs()
       }
       // An unprivileged user might not be allowed to list the directory.
       try ignoringErrno(.accessDenied) { () throws(Errno) in
@@ -93,18 +93,18 @@ extension NodeDirectory {
 
   /// Removes the logs of this node's pods that no longer exist and are not being archived.
   fileprivate func removeOrphanedLogs(in directory: String) throws(Errno) {
-    let archived = Set(try ArchiveDirectory(of: self).pendingPods().map(\.uid))
+    let archived = Set(try DeletedPodDirectory(of: self).pendingPods().map(\.uid))
     try removeLogs(in: directory) { !Files.exists($0.path) && !archived.contains($0.uid) }
   }
 
   private func removeLogs(in directory: String, where isObsolete: (PodDirectory) -> Bool)
     throws(Errno)
   {
-    for name in try PodLogFiles.names(in: directory) {
-      guard let owner = PodLogFiles.owner(of: "\(directory)/\(name)"),
+    for name in try PodLogFiles.listEntryNames(in: directory) {
+      guard let owner = PodLogFiles.owningPodDirectory(of: "\(directory)/\(name)"),
         Files.directory(of: owner) == podsPath, isObsolete(PodDirectory(owner))
       else { continue }
-      try PodLogFiles.remove(shared: "\(directory)/\(name)")
+      try PodLogFiles.removeLogDirectory(shared: "\(directory)/\(name)")
     }
   }
 }

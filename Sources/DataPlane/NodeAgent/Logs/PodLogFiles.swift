@@ -26,7 +26,7 @@ struct PodLogFiles {
   }
 
   /// Returns the log file that a path from `PodDirectory.logPath` refers to.
-  static func resolve(_ path: String) -> String {
+  static func resolveLogPath(_ path: String) -> String {
     if case .success(let target) = Result(catching: { try Files.linkTarget(path) }) {
       return target
     }
@@ -36,13 +36,13 @@ struct PodLogFiles {
   /// Returns the rotated files of a log file, oldest first.
   static func rotatedFiles(of path: String) throws(Errno) -> [String] {
     let directory = Files.directory(of: path)
-    return try names(in: directory).map { "\(directory)/\($0)" }
+    return try listEntryNames(in: directory).map { "\(directory)/\($0)" }
       .filter { $0.hasPrefix(bytes: path + ".") }
   }
 
   /// Returns the pod directory that a directory in `/var/log/pods` belongs to, or nil if another
   /// program, such as a kubelet, created it.
-  static func owner(of directory: String) -> String? {
+  static func owningPodDirectory(of directory: String) -> String? {
     do throws(Errno) {
       let file = try Files.open(directory + "/.owner", [.read, .noFollow, .nonblocking])
       return try file.read(4096, at: 0).text
@@ -55,7 +55,7 @@ struct PodLogFiles {
   var ownedLocation: PodLogSettings.Location? {
     settings.location.flatMap { location in
       // A power failure can leave the file empty.
-      Self.owner(of: location.directory).flatMap {
+      Self.owningPodDirectory(of: location.directory).flatMap {
         $0.isEmpty || $0 == location.owner ? location : nil
       }
     }
@@ -65,14 +65,14 @@ struct PodLogFiles {
 
   /// Creates the empty log file of a new attempt in `/var/log/pods`, and links to it from the pod
   /// directory. Does nothing if the attempt already has a log.
-  func createShared(container: String, attempt: Int) throws(Errno) {
+  func createSharedLogFile(container: String, attempt: Int) throws(Errno) {
     let link = pod.logPath(container: container, attempt: attempt)
-    guard let location = settings.location, Self.resolve(link) == link, !Files.exists(link)
+    guard let location = settings.location, Self.resolveLogPath(link) == link, !Files.exists(link)
     else { return }
-    let file = location.file(container: container, attempt: attempt)
+    let file = location.logFilePath(container: container, attempt: attempt)
     try makeDirectories(for: file)
-    if try Files.space(location.directory).availableBytes == 0,
-      try Files.space(pod.path).availableBytes > 0
+    if try Files.fileSystemSpace(location.directory).availableBytes == 0,
+      try Files.fileSystemSpace(pod.path).availableBytes > 0
     {
       throw .noSpace
     }
@@ -80,25 +80,25 @@ struct PodLogFiles {
     try Self.removeLog(file)
     try Self.openForAppending(file).close()
     try Files.makeDirectories(Files.directory(of: link))
-    try Files.makeLink(link, to: file)
+    try Files.makeSymbolicLink(link, to: file)
   }
 
   /// Opens a log file. Recreates the file and its directories if they were deleted.
-  func open(_ file: String) throws(Errno) -> FileDescriptor {
+  func openLogFile(_ file: String) throws(Errno) -> FileDescriptor {
     try makeDirectories(for: file)
     return try Self.openForAppending(file)
   }
 
   /// Creates the link in `/var/log/containers`, unless the log is in the pod directory.
-  func link(_ file: String, container: String, id: String) throws(Errno) {
+  func createContainerLogLink(_ file: String, container: String, id: String) throws(Errno) {
     guard let location = location(of: file) else { return }
     let link = "\(Self.linksDirectory)/\(location.linkName(container: container, id: id))"
     try Self.makePublicDirectory(Self.linksDirectory)
     // Truncated names of different attempts are equal.
-    if Self.resolve(link).hasPrefix(bytes: Files.directory(of: file) + "/") {
+    if Self.resolveLogPath(link).hasPrefix(bytes: Files.directory(of: file) + "/") {
       try Files.remove(link)
     }
-    try Files.makeLink(link, to: file)
+    try Files.makeSymbolicLink(link, to: file)
   }
 
   /// Creates a directory that log collectors can read, regardless of the umask.
@@ -142,13 +142,13 @@ struct PodLogFiles {
   // MARK: - Removing
 
   /// Removes a container's logs, except those of this attempt and the previous one.
-  func removeOld(container: String, attempt: Int) throws(Errno) {
+  func removeOldLogs(container: String, attempt: Int) throws(Errno) {
     guard attempt > 2 else { return }
     let directory = Files.directory(of: pod.logPath(container: container, attempt: attempt))
-    for name in try Self.names(in: directory) {
+    for name in try Self.listEntryNames(in: directory) {
       guard let number = Int(name.prefix { $0 != "." }), number < attempt - 1 else { continue }
       if let location = ownedLocation {
-        try Self.removeLog(location.file(container: container, attempt: number))
+        try Self.removeLog(location.logFilePath(container: container, attempt: number))
       }
       try Files.remove("\(directory)/\(name)")
     }
@@ -158,19 +158,19 @@ struct PodLogFiles {
     }
   }
 
-  func remove() throws(Errno) {
+  func removeAllLogs() throws(Errno) {
     try Files.removeTree(pod.path + "/logs")
     guard let location = ownedLocation else { return }
     // While a deleted static pod is archived, a new one with the same UID can use the directory.
     guard location.owner == pod.path || !Files.exists(location.owner) else { return }
-    try Self.remove(shared: location.directory, linkPrefix: location.linkPrefix)
+    try Self.removeLogDirectory(shared: location.directory, linkPrefix: location.linkPrefix)
   }
 
   /// Removes a pod's directory in `/var/log/pods`, and the links to its files.
-  static func remove(shared directory: String, linkPrefix: String = "") throws(Errno) {
+  static func removeLogDirectory(shared directory: String, linkPrefix: String = "") throws(Errno) {
     try removeLinks(into: directory, prefix: linkPrefix) { _ in true }
     // The owner is removed last, so that an interrupted removal can be repeated.
-    for name in try names(in: directory) where name != ".owner" {
+    for name in try listEntryNames(in: directory) where name != ".owner" {
       try Mounts.removeTree("\(directory)/\(name)")
     }
     try Mounts.removeTree(directory)
@@ -183,15 +183,15 @@ struct PodLogFiles {
   private static func removeLinks(
     into directory: String, prefix: String, where isObsolete: (_ target: String) -> Bool
   ) throws(Errno) {
-    for name in try names(in: linksDirectory) where name.hasPrefix(bytes: prefix) {
+    for name in try listEntryNames(in: linksDirectory) where name.hasPrefix(bytes: prefix) {
       let link = "\(linksDirectory)/\(name)"
-      let target = resolve(link)
+      let target = resolveLogPath(link)
       guard target.hasPrefix(bytes: directory + "/"), isObsolete(target) else { continue }
       try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(link) }
     }
   }
 
-  static func names(in directory: String) throws(Errno) -> [String] {
+  static func listEntryNames(in directory: String) throws(Errno) -> [String] {
     try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) } ?? []
   }
 }

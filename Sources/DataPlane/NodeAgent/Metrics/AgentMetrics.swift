@@ -44,7 +44,7 @@ final class AgentMetrics {
 
   private func addCertificateTTLGauge(of role: String, _ tls: TLSContext?) {
     guard let path = tls?.settings.credentials?.certificateFile else { return }
-    registry.computedGauge(
+    registry.addComputedGauge(
       "kubelet_certificate_manager_\(role)_ttl_seconds",
       help: "Seconds until the node agent's \(role) certificate expires."
     ) {
@@ -65,8 +65,8 @@ final class AgentMetrics {
     ).increment()
   }
 
-  func count(_ outcome: ContainerCallResult, of call: ContainerCall) {
-    probes.add(outcome, of: call, in: host.core)
+  func countProbeResult(_ outcome: ContainerCallResult, of call: ContainerCall) {
+    probes.countResult(outcome, of: call, in: host.core)
   }
 
   func render() -> String {
@@ -79,7 +79,7 @@ final class AgentMetrics {
   func observe(_ command: PodRuntimeCommand) {
     switch command {
     case .saveSpec(let uid, _):
-      if firstSeenTimes[uid] == nil, !host.core.hasStarted(uid) {
+      if firstSeenTimes[uid] == nil, !host.core.haveAllContainersStarted(uid) {
         firstSeenTimes[uid] = Machine.now()
       }
     case .removePod(let uid):
@@ -95,7 +95,7 @@ final class AgentMetrics {
 
   /// Call this after each step of the core, which has then processed the changed states.
   func coreDidStep() {
-    for uid in exchange(&changedPods, with: []) where host.core.hasStarted(uid) {
+    for uid in exchange(&changedPods, with: []) where host.core.haveAllContainersStarted(uid) {
       guard let firstSeen = firstSeenTimes.removeValue(forKey: uid) else { continue }
       startDurations.observe(Machine.now() - firstSeen)
     }

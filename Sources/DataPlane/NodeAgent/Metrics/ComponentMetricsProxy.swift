@@ -33,8 +33,8 @@ struct ComponentMetricsProxy {
     client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
-  func relay(_ component: Component, to stream: HTTPStreamID, of server: HTTPServer) {
-    fetch(component, from: ["127.0.0.1", nodeAddress]) { outcome in
+  func relayMetrics(_ component: Component, to stream: HTTPStreamID, of server: HTTPServer) {
+    fetchMetrics(component, from: ["127.0.0.1", nodeAddress]) { outcome in
       switch outcome {
       case .success(let response):
         server.respond(response.status, text: response.body.text, on: stream)
@@ -44,7 +44,7 @@ struct ComponentMetricsProxy {
   }
 
   /// Tries the addresses in order until one accepts the connection.
-  private func fetch(
+  private func fetchMetrics(
     _ component: Component, from addresses: ArraySlice<String>,
     completion: @escaping (HTTPClient.Outcome) -> Void
   ) {
@@ -54,7 +54,7 @@ struct ComponentMetricsProxy {
       guard case .failure(.unreachable) = outcome, addresses.count > 1 else {
         return completion(outcome)
       }
-      fetch(component, from: addresses.dropFirst(), completion: completion)
+      fetchMetrics(component, from: addresses.dropFirst(), completion: completion)
     }
   }
 }

@@ -10,9 +10,9 @@ extension NodeStats {
     let sample = try UsageSample.read(pods.flatMap(\.containers), podsDirectory: podsDirectory)
     var stats = NodeStats(
       at: sample.moment.wall, host: sample.node, processors: Machine.processorCount,
-      memoryBytes: (try HostInfo.memoryInfo()["MemTotal"] ?? 0) * 1024)
+      memoryBytes: (try HostInfo.readMemoryInfo()["MemTotal"] ?? 0) * 1024)
     stats.bootTime = readBootTime()
-    stats.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/net/dev"))
+    stats.interfaces = InterfaceCounters.parseInterfaces(in: Files.readKernelFile("/proc/net/dev"))
       .filter { !$0.name.hasPrefix("veth") }
     var devices: [String: String] = [:]
     for pod in pods {
@@ -30,7 +30,7 @@ extension NodeStats {
       guard let pid = containers.first?.container.run.process.pid else { continue }
       var podStats = PodStats(pod, containers: containers)
       if pod.hasOwnNetwork {
-        podStats.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/\(pid)/net/dev"))
+        podStats.interfaces = InterfaceCounters.parseInterfaces(in: Files.readKernelFile("/proc/\(pid)/net/dev"))
       }
       stats.pods.append(podStats)
     }
@@ -38,13 +38,13 @@ extension NodeStats {
   }
 
   private static func readBootTime() -> WallTime? {
-    let line = Files.kernelText("/proc/stat").split(byte: "\n").first { $0.hasPrefix("btime ") }
+    let line = Files.readKernelFile("/proc/stat").split(byte: "\n").first { $0.hasPrefix("btime ") }
     return line.flatMap { UInt32($0.dropFirst(6)) }.map { WallTime(milliseconds: Int64($0) * 1000) }
   }
 
   /// Returns the path of the block device `MAJOR:MINOR`, or that number if sysfs has no name.
   private static func devicePath(_ number: String) -> String {
-    let lines = Files.kernelText("/sys/dev/block/\(number)/uevent").split(byte: "\n")
+    let lines = Files.readKernelFile("/sys/dev/block/\(number)/uevent").split(byte: "\n")
     return lines.first { $0.hasPrefix("DEVNAME=") }.map { "/dev/\($0.dropFirst(8))" } ?? number
   }
 }
@@ -52,15 +52,15 @@ extension NodeStats {
 extension VolumeStats {
   /// Reads the file system at the path, which may block. Returns nil if that fails.
   static func read(at path: String) -> VolumeStats? {
-    guard let space = try? Files.space(path) else { return nil }
+    guard let space = try? Files.fileSystemSpace(path) else { return nil }
     return VolumeStats(space)
   }
 
   fileprivate init(_ space: FileSystemSpace) {
     self.init(
-      bytes: Amounts(
+      bytes: UsageAmounts(
         total: Int64(clamping: space.totalBytes), free: Int64(clamping: space.availableBytes)),
-      inodes: Amounts(
+      inodes: UsageAmounts(
         total: Int64(clamping: space.totalInodes), free: Int64(clamping: space.freeInodes)))
   }
 }
@@ -71,7 +71,7 @@ extension StatsSummary {
   {
     var summary = StatsSummary(
       node: node, stats: try NodeStats.read(pods, podsDirectory: podsDirectory),
-      fileSystem: VolumeStats(try Files.space(podsDirectory)))
+      fileSystem: VolumeStats(try Files.fileSystemSpace(podsDirectory)))
     for pod in pods {
       let uid = pod.name.uid
       summary.diskBytes[uid] = DiskUsage(ofPod: PodDirectory("\(podsDirectory)/\(uid)")).bytes

@@ -7,7 +7,7 @@ import NodeAgentCore
 /// Otherwise, the reply of an endpoint is not translated back to the Service address, and network
 /// policies are not enforced between such pods. The sysctls require br_netfilter, and are per
 /// network namespace.
-final class BridgeFilter: Sendable {
+final class BridgeNetfilter: Sendable {
   private let isNeeded = Guarded(false)
 
   private static let sysctlPaths = ["iptables", "ip6tables"].map {
@@ -15,19 +15,19 @@ final class BridgeFilter: Sendable {
   }
 
   /// Whether pods use a bridge, but the kernel does not have the sysctls.
-  var isUnavailable: Bool { isNeeded.with { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
+  var isUnavailable: Bool { isNeeded.withLock { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
   /// Enables the filter if a pod's CNI chain uses the `bridge` plugin.
   func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
-    isNeeded.with { $0 = true }
-    try repair()
+    isNeeded.withLock { $0 = true }
+    try restoreSysctls()
   }
 
-  func repair() throws(HostFailure) {
-    guard isNeeded.with({ $0 }) else { return }
+  func restoreSysctls() throws(HostFailure) {
+    guard isNeeded.withLock({ $0 }) else { return }
     for path in Self.sysctlPaths where Files.exists(path) {
-      try trying(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }
+      try withHostFailure(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }
     }
   }
 }

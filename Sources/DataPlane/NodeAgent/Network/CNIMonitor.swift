@@ -36,7 +36,7 @@ final class CNIMonitor {
     problem = network.readinessProblem()
     timer = loop.scheduleRepeating(every: .seconds(1)) { [weak self] in
       self?.updateStatus()
-      self?.maintain()
+      self?.runMaintenanceIfDue()
     }
   }
 
@@ -59,11 +59,11 @@ final class CNIMonitor {
       })
   }
 
-  private func maintain() {
+  private func runMaintenanceIfDue() {
     guard problem == nil, let due = maintenanceDue, due <= Machine.now() else { return }
     maintenanceDue = nil
     loop.offload(
-      to: workers, { [network] in network.maintain() },
+      to: workers, { [network] in network.runMaintenance() },
       completion: { [self] outcome in
         maintenanceDue = Machine.now() + Self.maintenanceInterval
         for failure in outcome.failures {

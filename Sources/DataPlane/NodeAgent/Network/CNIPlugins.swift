@@ -16,31 +16,31 @@ struct CNIPlugins {
   /// Reads the node's CNI chain. Returns nil if the node uses the built-in network. The directory
   /// is read for each pod, because a network add-on usually writes its file while the node is
   /// running.
-  static func configuredChain(
+  static func readConfiguredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
     guard let directory = settings.cniConfigurationDirectory else { return nil }
-    let names = try trying(to: "list the CNI configurations in \(directory)") { () throws(Errno) in
+    let names = try withHostFailure(to: "list the CNI configurations in \(directory)") { () throws(Errno) in
       try Files.list(directory)
     }
-    guard let name = CNIChain.chosenFile(among: names) else {
+    guard let name = CNIChain.selectConfigurationFile(among: names) else {
       throw HostFailure(
         "\(directory) has no .conflist, .conf or .json file; add a CNI network configuration to "
           + "that directory")
     }
     let path = directory + "/" + name
-    let bytes = try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
+    let bytes = try withHostFailure(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
     return try CNIChain(
       parsing: bytes, path: path, ports: pod?.ports ?? [],
       bandwidth: pod?.bandwidth ?? PodBandwidth(), settings: settings)
   }
 
-  func add() throws(HostFailure) -> NetworkResult {
-    var result: NetworkResult?
+  func runAddCommand() throws(HostFailure) -> PodNetworkResult {
+    var result: PodNetworkResult?
     for plugin in chain.plugins {
-      let output = try call(plugin, .add, input: plugin.input(previous: result))
+      let output = try runPlugin(plugin, .add, input: plugin.podCommandInput(previous: result))
       do {
-        result = try NetworkResult(decoding: output)
+        result = try PodNetworkResult(decoding: output)
       } catch {
         throw HostFailure(
           "the CNI plugin \(plugin.type) did not return valid JSON for the ADD command")
@@ -55,10 +55,10 @@ struct CNIPlugins {
   }
 
   /// Calls DEL. `result` is nil if ADD never succeeded.
-  func delete(_ result: NetworkResult?) throws(HostFailure) {
+  func runDeleteCommand(_ result: PodNetworkResult?) throws(HostFailure) {
     for plugin in chain.plugins.reversed() {
       do {
-        _ = try call(plugin, .delete, input: plugin.input(previous: result))
+        _ = try runPlugin(plugin, .delete, input: plugin.podCommandInput(previous: result))
       } catch {
         // A configuration that failed ADD usually fails DEL too. Requiring success would prevent
         // the pod from using a fixed configuration, and from being deleted.
@@ -67,17 +67,17 @@ struct CNIPlugins {
     }
   }
 
-  func check(_ result: NetworkResult) throws(HostFailure) {
+  func runCheckCommand(_ result: PodNetworkResult) throws(HostFailure) {
     for plugin in chain.plugins {
-      _ = try call(plugin, .check, input: plugin.input(previous: result))
+      _ = try runPlugin(plugin, .check, input: plugin.podCommandInput(previous: result))
     }
   }
 
   /// Throws if a plugin is not installed, or reports that it cannot set up pods.
-  func status() throws(HostFailure) {
+  func runStatusCommand() throws(HostFailure) {
     for plugin in chain.plugins {
-      _ = try executable(of: plugin)
-      if chain.allows(.status) { _ = try call(plugin, .status, input: plugin.networkInput()) }
+      _ = try executablePath(of: plugin)
+      if chain.allows(.status) { _ = try runPlugin(plugin, .status, input: plugin.networkCommandInput()) }
     }
   }
 
@@ -85,8 +85,8 @@ struct CNIPlugins {
   func collectGarbage(keeping sandboxIDs: [String]) -> [HostFailure] {
     chain.plugins.compactMap { plugin -> HostFailure? in
       do throws(HostFailure) {
-        _ = try call(
-          plugin, .collectGarbage, input: plugin.networkInput(validSandboxIDs: sandboxIDs))
+        _ = try runPlugin(
+          plugin, .collectGarbage, input: plugin.networkCommandInput(validSandboxIDs: sandboxIDs))
         return nil
       } catch {
         return error
@@ -94,9 +94,9 @@ struct CNIPlugins {
     }
   }
 
-  private func executable(of plugin: CNIChain.Plugin) throws(HostFailure) -> String {
+  private func executablePath(of plugin: CNIChain.Plugin) throws(HostFailure) -> String {
     let builtIn = plugin.type == CNIRequest.pluginType ? "/proc/self/exe" : nil
-    guard let path = Process.find(plugin.type, path: chain.searchPath) ?? builtIn else {
+    guard let path = Process.findExecutable(plugin.type, path: chain.searchPath) ?? builtIn else {
       throw HostFailure(
         "the CNI plugin \(plugin.type) was not found in \(chain.searchPath): install it, or "
           + "specify its directory with --cni-bin-dir")
@@ -104,15 +104,15 @@ struct CNIPlugins {
     return path
   }
 
-  private func call(
+  private func runPlugin(
     _ plugin: CNIChain.Plugin, _ command: CNIChain.Command, input: Bytes
   ) throws(HostFailure) -> Bytes {
-    var program = ProcessSpecification(try executable(of: plugin))
+    var program = ProcessSpecification(try executablePath(of: plugin))
     program.environment =
       Machine.environment.filter { !$0.hasPrefix("CNI_") && !$0.hasPrefix("PATH=") }
-      + ["PATH=" + SubprocessRun.searchPath]
-      + chain.environment(command, for: attachment, namespace: namespace)
-    let run = try SubprocessRun(
+      + ["PATH=" + SubprocessResult.searchPath]
+      + chain.environmentVariables(command, for: attachment, namespace: namespace)
+    let run = try SubprocessResult(
       program, input: input, timeout: command == .status ? Self.statusTimeout : Self.timeout)
     guard run.hasSucceeded else {
       let message = CNIChain.errorMessage(in: run.output) ?? run.errorSummary

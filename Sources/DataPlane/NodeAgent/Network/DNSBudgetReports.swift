@@ -14,12 +14,12 @@ public struct DNSBudgetReports: Sendable {
     self.directory = directory
   }
 
-  public func add(_ address: IPAddress) throws(Errno) {
+  public func addReport(_ address: IPAddress) throws(Errno) {
     try Files.open("\(directory)/\(Self.prefix)\(address)", [.write, .create]).close()
   }
 
   /// Removes the reports, and returns their warnings. It reads only the names of the files.
-  func drain(resolvers: ResolverLinks) -> [PodEventRecord] {
+  func drainWarnings(resolvers: PodResolvConfLinks) -> [PodEventRecord] {
     ((try? Files.list(directory)) ?? []).compactMap { name in
       guard let address = name.removingPrefix(Self.prefix).flatMap({ IPAddress(String($0)) }),
         (try? Files.remove("\(directory)/\(name)")) != nil, let pod = resolvers.pod(at: address)

@@ -12,7 +12,7 @@ import NodeAgentCore
 ///
 ///     attachments/LINK    a `CNIRecord`, written before the host is changed
 ///     network/            see `NodeRouter`
-public struct KeelsonPlugin {
+public struct KeelsonCNIPlugin {
   private let request: CNIRequest
   private let directory: String
 
@@ -26,10 +26,10 @@ public struct KeelsonPlugin {
         output = CNIRequest.versionResponse(to: input)
       } else {
         let request = try CNIRequest(input: input, environment: Machine.environmentValue)
-        output = try KeelsonPlugin(request).respond()
+        output = try KeelsonCNIPlugin(request).handleRequest()
       }
     } catch {
-      (output, code) = (error.response(to: input), 1)
+      (output, code) = (error.encodeResponse(to: input), 1)
     }
     do {
       try StandardStream.output.write(output)
@@ -41,8 +41,8 @@ public struct KeelsonPlugin {
 
   private static func readInput() throws(HostFailure) -> Bytes {
     var input = ByteBuffer()
-    while input.count <= SubprocessRun.outputBytesMax {
-      let part = try trying(to: "read standard input") { () throws(Errno) in
+    while input.count <= SubprocessResult.outputBytesMax {
+      let part = try withHostFailure(to: "read standard input") { () throws(Errno) in
         try StandardStream.input.read(1 << 16)
       }
       if part.isEmpty { return input.bytes }
@@ -62,7 +62,7 @@ public struct KeelsonPlugin {
 
   private static func namespaceID(_ path: String) throws(CNIError) -> UInt64 {
     try withErrorCode(with: .unknownContainer) { () throws(HostFailure) in
-      try trying(to: "open the network namespace \(path)") { () throws(Errno) in
+      try withHostFailure(to: "open the network namespace \(path)") { () throws(Errno) in
         try Files.status(path).inode
       }
     }
@@ -71,20 +71,20 @@ public struct KeelsonPlugin {
   private var recordDirectory: String { directory + "/attachments" }
   private var filter: ARPFilter { ARPFilter(network: request.network) }
 
-  private func respond() throws(CNIError) -> Bytes {
+  private func handleRequest() throws(CNIError) -> Bytes {
     switch request.command {
-    case .add: return try request.mode == .routed ? addRouted() : addBridged()
-    case .delete: try locked { () throws(HostFailure) in try remove { $0 == request.attachment } }
+    case .add: return try request.mode == .routed ? addRoutedAttachment() : addBridgedAttachment()
+    case .delete: try withLock { () throws(HostFailure) in try removeAttachments { $0 == request.attachment } }
     case .check:
-      let addresses = try request.previousAddresses()
-      let settings = request.mode == .routed ? try request.settings() : nil
-      try locked { () throws(HostFailure) in try check(addresses, settings) }
+      let addresses = try request.previousResultAddresses()
+      let settings = request.mode == .routed ? try request.parseNetworkSettings() : nil
+      try withLock { () throws(HostFailure) in try checkAttachment(addresses, settings) }
     case .collectGarbage:
       let valid = try request.validAttachments()
-      try locked { () throws(HostFailure) in try remove { !valid.contains($0) } }
+      try withLock { () throws(HostFailure) in try removeAttachments { !valid.contains($0) } }
     case .status:
       try withErrorCode(with: .unavailable) { () throws(HostFailure) in
-        _ = try NFTable.program()
+        _ = try NFTable.nftProgramPath()
         // The lookup fails if the kernel has no nftables or the caller lacks privileges.
         _ = try NFTable(name: CNIRequest.pluginType, family: .v4).exists()
       }
@@ -93,9 +93,9 @@ public struct KeelsonPlugin {
   }
 
   @discardableResult
-  private func locked<Value>(_ body: () throws(HostFailure) -> Value) throws(CNIError) -> Value {
+  private func withLock<Value>(_ body: () throws(HostFailure) -> Value) throws(CNIError) -> Value {
     try withErrorCode(with: .operationFailed) { () throws(HostFailure) in
-      try trying(to: "create \(recordDirectory)") { () throws(Errno) in
+      try withHostFailure(to: "create \(recordDirectory)") { () throws(Errno) in
         try Files.makeDirectories(recordDirectory)
       }
       return try withDirectoryLock(directory, body)
@@ -104,42 +104,42 @@ public struct KeelsonPlugin {
 
   // MARK: - ADD
 
-  private func addRouted() throws(CNIError) -> Bytes {
-    let (settings, key) = (try request.settings(), request.attachment)
+  private func addRoutedAttachment() throws(CNIError) -> Bytes {
+    let (settings, key) = (try request.parseNetworkSettings(), request.attachment)
     let name = "\(request.network)/\(key.containerID)/\(key.interfaceName)"
     let link = PodLink(
       name: PodLink.hostInterfaceName(for: Hex.encode(Digest.hash(Bytes(name), .sha256))),
-      podInterface: key.interfaceName, ports: try request.ports())
-    return try locked { () throws(HostFailure) in
+      podInterface: key.interfaceName, ports: try request.parsePortMappings())
+    return try withLock { () throws(HostFailure) in
       // A host port of a container that no longer exists must not lead to a reused address.
-      try remove { _ in false }
-      guard try Self.interface(link.name) == nil,
-        try Self.interface(link.podInterface, in: request.namespace) == nil
+      try removeAttachments { _ in false }
+      guard try Self.findInterface(link.name) == nil,
+        try Self.findInterface(link.podInterface, in: request.namespace) == nil
       else {
         throw HostFailure("the container already has the interface \(link.podInterface)")
       }
-      try SmallFile.write(CNIRecord(key, link: link).encoded, at: recordPath(link))
+      try SmallStateFile.write(CNIAttachmentRecord(key, link: link).encoded, at: recordPath(link))
       do throws(HostFailure) {
         let addresses = try NodeRouter(settings, nodeDirectory: directory)
           .connect(link, to: request.namespace)
-        let interface = try Self.interface(link.podInterface, in: request.namespace)
-        return request.result(
+        let interface = try Self.findInterface(link.podInterface, in: request.namespace)
+        return request.encodeResult(
           link: link, hardwareAddress: interface?.hardwareAddress ?? [], addresses: addresses)
       } catch {
-        try remove { $0 == key }
+        try removeAttachments { $0 == key }
         throw error
       }
     }
   }
 
-  private func addBridged() throws(CNIError) -> Bytes {
+  private func addBridgedAttachment() throws(CNIError) -> Bytes {
     let link = PodLink(
       name: try request.bridgePort(), podInterface: request.attachment.interfaceName, ports: [])
-    let record = CNIRecord(
-      request.attachment, link: link, addresses: try request.previousAddresses())
-    try locked { () throws(HostFailure) in
-      try SmallFile.write(record.encoded, at: recordPath(link))
-      try load(filter.rules(for: records()))
+    let record = CNIAttachmentRecord(
+      request.attachment, link: link, addresses: try request.previousResultAddresses())
+    try withLock { () throws(HostFailure) in
+      try SmallStateFile.write(record.encoded, at: recordPath(link))
+      try loadNFTScript(filter.nftScript(for: readRecords()))
     }
     return request.unchangedResult
   }
@@ -148,23 +148,23 @@ public struct KeelsonPlugin {
 
   /// Removes the selected attachments, and those whose veth pair no longer exists. The last
   /// attachment's removal also removes the network's rules and routes.
-  private func remove(where isSelected: (CNIRequest.Attachment) -> Bool) throws(HostFailure) {
+  private func removeAttachments(where isSelected: (CNIRequest.AttachmentKey) -> Bool) throws(HostFailure) {
     let router = NodeRouter(NetworkSettings(), nodeDirectory: directory)
     var failure: HostFailure?
-    for record in try records() {
+    for record in try readRecords() {
       do throws(HostFailure) {
-        let exists = try Self.interface(record.link.name) != nil
+        let exists = try Self.findInterface(record.link.name) != nil
         guard isSelected(record.attachment) || !exists else { continue }
         if request.mode == .routed { try router.disconnect(record.link) }
-        try SmallFile.remove(at: recordPath(record.link))
+        try SmallStateFile.remove(at: recordPath(record.link))
       } catch {
         failure = failure ?? error
       }
     }
-    let remaining = try records()
+    let remaining = try readRecords()
     switch request.mode {
-    case .routed: if remaining.isEmpty { try router.removeAll() }
-    case .arpSuppression: try load(filter.rules(for: remaining))
+    case .routed: if remaining.isEmpty { try router.removeTablesAndRoutes() }
+    case .arpSuppression: try loadNFTScript(filter.nftScript(for: remaining))
     }
     if let failure { throw failure }
   }
@@ -172,20 +172,20 @@ public struct KeelsonPlugin {
   // MARK: - CHECK
 
   /// `settings` is nil in the mode `arp-suppression`.
-  private func check(_ addresses: [IPAddress], _ settings: NetworkSettings?) throws(HostFailure) {
-    guard let link = try records().first(where: { $0.attachment == request.attachment })?.link
+  private func checkAttachment(_ addresses: [IPAddress], _ settings: NetworkSettings?) throws(HostFailure) {
+    guard let link = try readRecords().first(where: { $0.attachment == request.attachment })?.link
     else { throw HostFailure("the container is not attached to the network \(request.network)") }
-    guard let settings else { return try load(filter.existenceCheck) }
-    guard let hostSide = try Self.interface(link.name), hostSide.isUp,
-      let containerSide = try Self.interface(link.podInterface, in: request.namespace),
+    guard let settings else { return try loadNFTScript(filter.existenceCheck) }
+    guard let hostSide = try Self.findInterface(link.name), hostSide.isUp,
+      let containerSide = try Self.findInterface(link.podInterface, in: request.namespace),
       containerSide.isUp
     else { throw HostFailure("the veth pair \(link.name) is missing or down") }
     for network in settings.families {
       guard let address = addresses.first(where: { network.podRange.contains($0) }) else {
         continue
       }
-      let missing = try trying(to: "read addresses and routes") { () throws(Errno) in
-        try missingItem(for: address, hostSide: hostSide, containerSide: containerSide)
+      let missing = try withHostFailure(to: "read addresses and routes") { () throws(Errno) in
+        try describeMissingConfiguration(for: address, hostSide: hostSide, containerSide: containerSide)
       }
       if let missing { throw HostFailure("\(missing) is missing") }
       let routing = NodeRouting(range: network.podRange, nodeDirectory: directory)
@@ -196,13 +196,13 @@ public struct KeelsonPlugin {
     }
   }
 
-  private func missingItem(
+  private func describeMissingConfiguration(
     for address: IPAddress, hostSide: NetworkLink, containerSide: NetworkLink
   ) throws(Errno) -> String? {
     var host = try NetlinkSocket(.route)
-    var pod = try NetlinkSocket.routes(in: request.namespace)
+    var pod = try NetlinkSocket.openRouteSocket(in: request.namespace)
     let family = address.family
-    let assigned = try pod.dump(LinkAddress.list(family)) { try LinkAddress($0) }
+    let assigned = try pod.dump(LinkAddress.listRequest(family)) { try LinkAddress($0) }
     guard assigned.contains(where: { $0.address == address && $0.linkIndex == containerSide.index })
     else {
       return "the address \(address) of the container"
@@ -210,7 +210,7 @@ public struct KeelsonPlugin {
     guard host.route(to: address)?.linkIndex == hostSide.index else {
       return "the host's route to \(address)"
     }
-    let routes = try pod.dump(NetworkRoute.list(family)) { try NetworkRoute($0) }
+    let routes = try pod.dump(NetworkRoute.listRequest(family)) { try NetworkRoute($0) }
     let hasDefault = routes.contains { $0.prefixLength == 0 }
     return hasDefault || !request.expectsDefaultRoute(family)
       ? nil : "the container's \(family) default route"
@@ -220,26 +220,26 @@ public struct KeelsonPlugin {
 
   private func recordPath(_ link: PodLink) -> String { recordDirectory + "/" + link.name }
 
-  private func records() throws(HostFailure) -> [CNIRecord] {
-    let names = try trying(to: "list \(recordDirectory)") { () throws(Errno) in
+  private func readRecords() throws(HostFailure) -> [CNIAttachmentRecord] {
+    let names = try withHostFailure(to: "list \(recordDirectory)") { () throws(Errno) in
       try Files.list(recordDirectory)
     }
     return try names.sorted().map { name throws(HostFailure) in
-      try SmallFile.read(at: recordDirectory + "/" + name, as: CNIRecord.init(decoding:))
+      try SmallStateFile.read(at: recordDirectory + "/" + name, as: CNIAttachmentRecord.init(decoding:))
     }.compactMap { $0 }
   }
 
-  private func load(_ script: String) throws(HostFailure) {
-    try NFTable(name: filter.table, family: .v4).load(script)
+  private func loadNFTScript(_ script: String) throws(HostFailure) {
+    try NFTable(name: filter.table, family: .v4).loadScript(script)
   }
 
-  private static func interface(
+  private static func findInterface(
     _ name: String, in namespace: String = "/proc/self/ns/net"
   ) throws(HostFailure) -> NetworkLink? {
-    try trying(to: "look up the interface \(name) in \(namespace)") { () throws(Errno) in
-      var kernel = try NetlinkSocket.routes(in: namespace)
+    try withHostFailure(to: "look up the interface \(name) in \(namespace)") { () throws(Errno) in
+      var kernel = try NetlinkSocket.openRouteSocket(in: namespace)
       return try ignoringErrno(.noDevice) { () throws(Errno) in
-        try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init)
+        try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
       }
     }
   }

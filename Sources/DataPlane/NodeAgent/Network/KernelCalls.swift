@@ -6,15 +6,15 @@ import NodeAgentCore
 // Shorthands for kernel requests that the pod network uses in several places.
 
 extension NetlinkSocket {
-  static func routes(in namespace: String) throws(Errno) -> NetlinkSocket {
-    try Namespaces.within(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
+  static func openRouteSocket(in namespace: String) throws(Errno) -> NetlinkSocket {
+    try Namespaces.withNamespace(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
   }
 
   /// Changes a link or route of the host. Ignores the error `expected`, which means that the change
   /// is already in effect.
-  static func change(_ request: NetlinkMessage, ignoring expected: Errno) throws(Errno) {
+  static func performChange(_ request: NetlinkMessage, ignoring expected: Errno) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
-    try ignoringErrno(expected) { () throws(Errno) in try kernel.perform([request]) }
+    try ignoringErrno(expected) { () throws(Errno) in try kernel.sendRequests([request]) }
   }
 }
 
@@ -26,10 +26,10 @@ extension Files {
 func withDirectoryLock<Value>(
   _ path: String, exclusive: Bool = true, _ body: () throws(HostFailure) -> Value
 ) throws(HostFailure) -> Value {
-  let lock = try trying(to: "open \(path)") { () throws(Errno) in
+  let lock = try withHostFailure(to: "open \(path)") { () throws(Errno) in
     try Files.open(path, [.read, .directory])
   }
   defer { extendLifetime(lock) }
-  try trying(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }
+  try withHostFailure(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }
   return try body()
 }

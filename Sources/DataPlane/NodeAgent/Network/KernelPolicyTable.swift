@@ -33,9 +33,9 @@ final class KernelPolicyTable {
     mayHaveTable && (try? NFTable(name: name, family: family).exists()) != false
   }
 
-  func execute(_ command: PolicyCore.Command) -> PolicyCore.Outcome {
+  func execute(_ command: PolicyCore.KernelCommand) -> PolicyCore.KernelCommandOutcome {
     do throws(Errno) {
-      try connect()
+      try ensureTableWriter()
       switch command {
       case .apply(let changes): try writer?.commit(changes)
       case .synchronize(let layout, let elements):
@@ -50,13 +50,13 @@ final class KernelPolicyTable {
     }
   }
 
-  private func connect() throws(Errno) {
+  private func ensureTableWriter() throws(Errno) {
     if writer == nil { writer = try NFTableWriter(table: name, family: family) }
   }
 
   private func removeTable() throws(Errno) {
     guard mayHaveTable else { return }
-    try connect()
+    try ensureTableWriter()
     try writer?.removeTable()
     try Files.removeTree(markerPath)
   }

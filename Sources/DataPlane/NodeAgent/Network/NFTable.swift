@@ -11,24 +11,24 @@ struct NFTable {
   private static let timeout = Duration.seconds(30)
 
   func exists() throws(HostFailure) -> Bool {
-    try trying(to: "look up the nftables table \(name)") { () throws(Errno) in
+    try withHostFailure(to: "look up the nftables table \(name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.netfilter)
       return try ignoringErrno(.notFound) { () throws(Errno) in
-        try kernel.reply(to: NFTQuery.table(named: name, family: family))
+        try kernel.reply(to: NFTQuery.tableRequest(named: name, family: family))
       } != nil
     }
   }
 
-  static func program() throws(HostFailure) -> String {
-    guard let nft = Process.find("nft", path: SubprocessRun.searchPath) else {
+  static func nftProgramPath() throws(HostFailure) -> String {
+    guard let nft = Process.findExecutable("nft", path: SubprocessResult.searchPath) else {
       throw HostFailure("pod networking requires the nft program: install the nftables package")
     }
     return nft
   }
 
-  func load(_ script: String) throws(HostFailure) {
-    let run = try SubprocessRun(
-      ProcessSpecification(Self.program(), ["-f", "-"]), input: Bytes(script),
+  func loadScript(_ script: String) throws(HostFailure) {
+    let run = try SubprocessResult(
+      ProcessSpecification(Self.nftProgramPath(), ["-f", "-"]), input: Bytes(script),
       timeout: Self.timeout)
     guard run.hasSucceeded else {
       throw HostFailure("nft failed to update the table \(name): \(run.errorSummary)")
@@ -36,6 +36,6 @@ struct NFTable {
   }
 
   func remove() throws(HostFailure) {
-    if try exists() { try load(NFTScript.removing(name, family)) }
+    if try exists() { try loadScript(NFTScript.removeTableScript(name, family)) }
   }
 }

@@ -6,7 +6,7 @@ import NodeNetworkCore
 
 /// Resolves a name with a pod's `hosts` and `resolv.conf`, like the C library (resolv.conf(5)). It
 /// blocks, and the calling thread must be in the pod's network namespace.
-struct NameLookup {
+struct PodNameResolver {
   let sandbox: PodSandbox
   let family: IPFamily
 
@@ -31,7 +31,7 @@ struct NameLookup {
     let candidates = isQualified ? [name] + searched : searched + [name]
     for (index, candidate) in candidates.compactMap({ DomainName($0) }).enumerated() {
       do {
-        let found = try addresses(of: candidate, at: SocketAddress(server, port: 53))
+        let found = try queryAddresses(of: candidate, at: SocketAddress(server, port: 53))
         guard found.isEmpty else { return NetworkProbe.Response(found.map(\.description)) }
       } catch {
         // A server that has already responded is up, and is only waiting for its upstreams.
@@ -42,14 +42,14 @@ struct NameLookup {
     return NetworkProbe.Response()
   }
 
-  private func addresses(of name: DomainName, at server: SocketAddress) throws(Errno) -> [IPAddress]
+  private func queryAddresses(of name: DomainName, at server: SocketAddress) throws(Errno) -> [IPAddress]
   {
     let loop = try EventLoop()
     var received: UDPPort.ReceiveResult?
     let port = try UDPPort(DatagramSocket.connect(to: server), loop: loop) { received = $0 }
     defer { port.close() }
     let query = DNSMessage(
-      id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
+      id: UInt16(truncatingIfNeeded: Machine.randomUInt64()), flags: .recursionDesired,
       question: Question(name, family == .v4 ? .a : .aaaa), edns: DNSMessage.EDNS())
     try port.send(query.encoded(), to: server)
     _ = loop.run(atMost: Self.timeout) { received != nil }

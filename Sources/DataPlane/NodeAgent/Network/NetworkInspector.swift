@@ -18,7 +18,7 @@ struct NetworkInspector: Sendable {
   func run(_ query: NetworkProbe.Kind) -> NetworkProbe.Response {
     do throws(Errno) {
       guard let namespace else { return try runInCurrentNamespace(query) }
-      return try Namespaces.within(network: namespace) { () throws(Errno) in
+      return try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
         try runInCurrentNamespace(query)
       }
     } catch {
@@ -32,7 +32,7 @@ struct NetworkInspector: Sendable {
     switch query {
     case .resolve(let name, let family):
       guard let pod else { throw .notSupported }
-      return try NameLookup(sandbox: PodSandbox(pod), family: family).resolve(name)
+      return try PodNameResolver(sandbox: PodSandbox(pod), family: family).resolve(name)
     case .enforcement:
       return NetworkProbe.Response(
         failure: enforcesPolicies ? nil : "the node agent runs with --policy=off")
@@ -47,19 +47,19 @@ struct NetworkInspector: Sendable {
       return NetworkProbe.Response(
         failure: isOff ? "to enable forwarding, write 1 to \(path) on that node" : nil)
     case .listeners(let transport):
-      return NetworkProbe.Response(try Self.listeners(of: transport).map(\.description))
+      return NetworkProbe.Response(try Self.listeningEndpoints(of: transport).map(\.description))
     case .connect(let endpoint): _ = try Self.connect(to: endpoint)
     }
     return NetworkProbe.Response()
   }
 
   /// Returns the listening sockets in the network namespace of the calling thread.
-  static func listeners(of transport: IPProtocol) throws(Errno) -> [IPEndpoint] {
+  static func listeningEndpoints(of transport: IPProtocol) throws(Errno) -> [IPEndpoint] {
     let path = "/proc/thread-self/net/" + transport.description.lowercased()
     let texts = try [path, path + "6"].filter(Files.exists).map { path throws(Errno) in
       try Files.read(path)
     }
-    return texts.flatMap { ListeningSockets.endpoints(in: $0.text, of: transport) }
+    return texts.flatMap { ListeningSocketParser.parseEndpoints(in: $0.text, of: transport) }
   }
 
   static func connect(to endpoint: IPEndpoint) throws(Errno) -> Socket {
@@ -69,7 +69,7 @@ struct NetworkInspector: Sendable {
     try epoll.add(socket.rawValue, .writable, data: 0)
     try epoll.wait(milliseconds: connectMillisecondsMax, into: &events)
     if events.isEmpty { throw .timedOut }
-    try socket.pendingError()
+    try socket.throwPendingError()
     return socket
   }
 
@@ -79,22 +79,22 @@ struct NetworkInspector: Sendable {
     -> [IPEndpoint]
   {
     var kernel = try NetlinkSocket(.netfilter)
-    func elements(_ set: String) throws(Errno) -> [NFTElement] {
-      let request = NFTQuery.elements(
+    func readSetElements(_ set: String) throws(Errno) -> [NFTElement] {
+      let request = NFTQuery.elementsRequest(
         of: set, in: NFTablesPlan.tableName(for: .nftables),
         family: frontend.endpoint.address.family)
       return try ignoringErrno(.notFound) { () throws(Errno) in
-        Array(try kernel.dump(request, ignoringChanges: true, NFTElement.all).joined())
+        Array(try kernel.dump(request, ignoringChanges: true, NFTElement.decodeAll).joined())
       } ?? []
     }
     let sets = NFTablesPlan.lookupSets
-    let missing = NFTablesPlan.missing(
-      expected, of: frontend, served: try elements(sets.served),
-      endpoints: try elements(sets.endpoints))
-    guard Files.exists(IPVSListing.path) else { return missing }
-    let text = try Files.read(IPVSListing.path)
+    let missing = NFTablesPlan.missingEndpoints(
+      expected, of: frontend, served: try readSetElements(sets.served),
+      endpoints: try readSetElements(sets.endpoints))
+    guard Files.exists(IPVSProcFileParser.path) else { return missing }
+    let text = try Files.read(IPVSProcFileParser.path)
     let key = IPVSService.Key(frontend.endpoint, frontend.transport)
-    guard let destinations = try? IPVSListing.destinations(in: text)[key] ?? [] else {
+    guard let destinations = try? IPVSProcFileParser.destinations(in: text)[key] ?? [] else {
       throw .badMessage
     }
     return missing.filter { endpoint in

@@ -6,20 +6,20 @@ extension NodeDirectory {
   /// Returns the pods that are connected to the pod network, by UID. Unreadable pods are omitted.
   public func connectedPods(withListeningPorts: Bool) -> [String: LocalPod] {
     var found: [String: LocalPod] = [:]
-    for pod in (try? pods()) ?? [] {
-      guard let namespace = try? PodNetwork.namespace(of: pod) else { continue }
+    for pod in (try? listPodDirectories()) ?? [] {
+      guard let namespace = try? PodNetwork.networkNamespacePath(of: pod) else { continue }
       var local = LocalPod(addresses: PodNetwork.addresses(of: pod).compactMap { IPAddress($0) })
-      if withListeningPorts { local.listeningPorts = (try? Self.ports(in: namespace)) ?? [:] }
+      if withListeningPorts { local.listeningPorts = (try? Self.listeningPorts(in: namespace)) ?? [:] }
       found[pod.uid] = local
     }
     return found
   }
 
-  private static func ports(in namespace: String) throws(Errno) -> [IPProtocol: Set<UInt16>] {
-    try Namespaces.within(network: namespace) { () throws(Errno) in
+  private static func listeningPorts(in namespace: String) throws(Errno) -> [IPProtocol: Set<UInt16>] {
+    try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
       var ports: [IPProtocol: Set<UInt16>] = [:]
       for transport in [IPProtocol.tcp, .udp] {
-        ports[transport] = Set(try NetworkInspector.listeners(of: transport).map(\.port))
+        ports[transport] = Set(try NetworkInspector.listeningEndpoints(of: transport).map(\.port))
       }
       return ports
     }

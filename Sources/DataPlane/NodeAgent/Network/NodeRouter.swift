@@ -45,54 +45,54 @@ final class NodeRouter: Sendable {
   /// Creates the pod's link, which must not exist, and returns the pod's addresses.
   func connect(_ link: PodLink, to namespace: String) throws(HostFailure) -> [IPAddress] {
     for routing in routings { try prepareHost(for: routing) }
-    let pair = try trying(to: "create the veth pair \(link.name)") { () throws(Errno) in
+    let pair = try withHostFailure(to: "create the veth pair \(link.name)") { () throws(Errno) in
       try VethPair(
         link, families: routings.map(\.range.family), mtu: podMTU(), namespace: namespace)
     }
     let addresses = try routings.map { routing throws(HostFailure) in
-      try claimAddress(of: routing.range, for: pair)
+      try allocateAddress(of: routing.range, for: pair)
     }
-    try trying(to: "assign the IP addresses \(addresses) to the pod") { () throws(Errno) in
+    try withHostFailure(to: "assign the IP addresses \(addresses) to the pod") { () throws(Errno) in
       try pair.configurePodEnd(addresses: addresses)
     }
     try PodHostPorts(link: link).open(to: addresses, settings)
-    connected.with { $0[link.name] = (link, addresses) }
+    connected.withLock { $0[link.name] = (link, addresses) }
     return addresses
   }
 
   /// Creates the link of a test pod that has a reserved address.
   func connect(_ link: PodLink, to namespace: String, at address: IPAddress) throws(Errno) {
     let pair = try VethPair(link, families: [address.family], mtu: podMTU(), namespace: namespace)
-    guard try pair.routeFirstFree(of: [address]) != nil else { throw .addressInUse }
+    guard try pair.routeFirstFreeAddress(of: [address]) != nil else { throw .addressInUse }
     try pair.configurePodEnd(addresses: [address])
   }
 
   /// Takes over a pod that is already connected. The overlay may have changed since then, and with
   /// it the node's rules and the MTU.
-  func adopt(_ link: PodLink, addresses: [IPAddress], namespace: String) throws(HostFailure) {
+  func adoptConnectedPod(_ link: PodLink, addresses: [IPAddress], namespace: String) throws(HostFailure) {
     for routing in routings where addresses.contains(where: routing.range.contains) {
       // A running pod must not fail while the old rules exist.
       try? prepareHost(for: routing)
     }
     try restoreTables(for: addresses)
-    try trying(to: "change the MTU of \(link.name)") { () throws(Errno) in
+    try withHostFailure(to: "change the MTU of \(link.name)") { () throws(Errno) in
       try VethPair.setMTU(podMTU(), of: link, namespace: namespace)
     }
     try PodHostPorts(link: link).open(to: addresses, settings)
-    connected.with { $0[link.name] = (link, addresses) }
+    connected.withLock { $0[link.name] = (link, addresses) }
   }
 
   /// Adds the rules that drop unencrypted traffic of pods that CNI plugins connect. Does nothing
   /// without WireGuard.
-  func protectPluginPods() throws(HostFailure) {
+  func dropUnencryptedCNIPodTraffic() throws(HostFailure) {
     for routing in pluginRoutings { try prepareHost(for: routing) }
   }
 
   /// Restores the tables that a firewall's reload has flushed, and the routes that a network
   /// manager has deleted. Throws if a pod is still unreachable.
-  func repair() throws(HostFailure) {
-    if prepared.with({ !$0.isDisjoint(with: pluginRoutings) }) { try protectPluginPods() }
-    try connected.with { pods throws(HostFailure) in
+  func repairTablesAndRoutes() throws(HostFailure) {
+    if prepared.withLock({ !$0.isDisjoint(with: pluginRoutings) }) { try dropUnencryptedCNIPodTraffic() }
+    try connected.withLock { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
       for pod in pods.values { try PodHostPorts(link: pod.link).open(to: pod.addresses, settings) }
       let failures = pods.sorted { $0.key < $1.key }.flatMap { name, pod in
@@ -124,34 +124,34 @@ final class NodeRouter: Sendable {
   }
 
   func disconnect(_ link: PodLink) throws(HostFailure) {
-    connected.with { $0[link.name] = nil }
+    connected.withLock { $0[link.name] = nil }
     // Close the ports first, so that they never forward to an address that another pod may get.
     try PodHostPorts(link: link).close()
-    try trying(to: "remove the veth pair \(link.name)") { () throws(Errno) in
-      try NetlinkSocket.change(NetworkLink.delete(named: link.name), ignoring: .noDevice)
+    try withHostFailure(to: "remove the veth pair \(link.name)") { () throws(Errno) in
+      try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: link.name), ignoring: .noDevice)
     }
   }
 
   /// Removes the node's tables and routes. IP forwarding stays on, because other software may rely
   /// on it.
-  func removeAll() throws(HostFailure) {
+  func removeTablesAndRoutes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
-    let names = try trying(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
+    let names = try withHostFailure(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
     }
     for name in names where !name.hasPrefix(Self.lastAddressName) {
       let path = directory + "/" + name
-      if let routing = try SmallFile.read(at: path, as: NodeRouting.init(decoding:)) {
+      if let routing = try SmallStateFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
-        try trying(to: "remove the route to \(routing.range)") { () throws(Errno) in
-          try NetlinkSocket.change(routing.unreachable.deletion, ignoring: .noProcess)
+        try withHostFailure(to: "remove the route to \(routing.range)") { () throws(Errno) in
+          try NetlinkSocket.performChange(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
-      try SmallFile.remove(at: path)
+      try SmallStateFile.remove(at: path)
     }
   }
 
   private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
-    try prepared.with { prepared throws(HostFailure) in
+    try prepared.withLock { prepared throws(HostFailure) in
       let table = NFTable(routing)
       // Check this first, so that a kernel without nftables fails before anything needs cleaning
       // up.
@@ -160,29 +160,29 @@ final class NodeRouter: Sendable {
       // The pod routes would make an overlapping host network unreachable. A CNI plugin's own
       // bridge is expected to overlap.
       if !isForPlugins,
-        let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps)
+        let network = try readHostNetworks(routing.range.family).first(where: routing.range.overlaps)
       {
         throw HostFailure(
           "the pod CIDR \(routing.range) overlaps the host's network \(network): choose "
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try trying(to: "create \(directory)") { () throws(Errno) in
+      try withHostFailure(to: "create \(directory)") { () throws(Errno) in
         try Files.makeDirectories(directory)
       }
-      try SmallFile.write(routing.encoded, at: directory + "/" + routing.table)
-      try trying(to: "set up routing for \(routing.range) on this host") { () throws(Errno) in
-        try NetlinkSocket.change(routing.unreachable.addition, ignoring: .exists)
+      try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
+      try withHostFailure(to: "set up routing for \(routing.range) on this host") { () throws(Errno) in
+        try NetlinkSocket.performChange(routing.unreachable.addition, ignoring: .exists)
         try IPStack.enableForwarding(routing.range.family)
       }
-      try table.load(
-        isForPlugins ? routing.pluginEncryptionRules(settings) : routing.rules(settings))
+      try table.loadScript(
+        isForPlugins ? routing.pluginEncryptionRules(settings) : routing.nftScript(settings))
       prepared.insert(routing)
     }
   }
 
-  private func hostNetworks(_ family: IPFamily) throws(HostFailure) -> [IPRange] {
-    try trying(to: "read the host's routes") { () throws(Errno) in
+  private func readHostNetworks(_ family: IPFamily) throws(HostFailure) -> [IPRange] {
+    try withHostFailure(to: "read the host's routes") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       return try kernel.attachedNetworks(family)
     }
@@ -198,22 +198,22 @@ final class NodeRouter: Sendable {
     return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
 
-  private func claimAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
+  private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
   {
     // The address of a pod whose route was deleted is not free.
-    let used = connected.with { Set($0.values.flatMap(\.addresses)) }
-    return try prepared.with { _ throws(HostFailure) in
+    let used = connected.withLock { Set($0.values.flatMap(\.addresses)) }
+    return try prepared.withLock { _ throws(HostFailure) in
       let lastPath = directory + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
-      let last = try SmallFile.read(at: lastPath).flatMap { IPAddress($0.text) }
-      let address = try trying(to: "add a route to the pod") { () throws(Errno) in
-        try pair.routeFirstFree(
+      let last = try SmallStateFile.read(at: lastPath).flatMap { IPAddress($0.text) }
+      let address = try withHostFailure(to: "add a route to the pod") { () throws(Errno) in
+        try pair.routeFirstFreeAddress(
           of: range.podAddresses(after: last).lazy.filter { !used.contains($0) })
       }
       guard let address else {
         throw HostFailure(
           "no IP address is available in \(range): delete pods or give the node a larger pod CIDR")
       }
-      try SmallFile.write(Bytes(address.description), at: lastPath)
+      try SmallStateFile.write(Bytes(address.description), at: lastPath)
       return address
     }
   }

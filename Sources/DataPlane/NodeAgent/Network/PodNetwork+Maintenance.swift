@@ -20,8 +20,8 @@ extension PodNetwork {
   /// Returns the reason why the CNI plugins cannot set up a pod, or nil if they can.
   func readinessProblem() -> String? {
     do throws(HostFailure) {
-      if let chain = try CNIPlugins.configuredChain(settings) {
-        try CNIPlugins(chain: chain).status()
+      if let chain = try CNIPlugins.readConfiguredChain(settings) {
+        try CNIPlugins(chain: chain).runStatusCommand()
       }
       return nil
     } catch {
@@ -29,7 +29,7 @@ extension PodNetwork {
     }
   }
 
-  func maintain() -> MaintenanceResult {
+  func runMaintenance() -> MaintenanceResult {
     var outcome = MaintenanceResult()
     do throws(HostFailure) {
       outcome.failures = try collectGarbage()
@@ -37,8 +37,8 @@ extension PodNetwork {
       outcome.failures = [error]
     }
     do throws(HostFailure) {
-      for pod in try NodeDirectory(nodePath).pods() {
-        if let warning = check(PodSandbox(pod)) { outcome.warnings.append(warning) }
+      for pod in try NodeDirectory(nodePath).listPodDirectories() {
+        if let warning = runCNICheck(PodSandbox(pod)) { outcome.warnings.append(warning) }
       }
     } catch {
       outcome.failures.append(error)
@@ -47,7 +47,7 @@ extension PodNetwork {
   }
 
   private func collectGarbage() throws(HostFailure) -> [HostFailure] {
-    guard let chain = try CNIPlugins.configuredChain(settings), chain.allows(.collectGarbage)
+    guard let chain = try CNIPlugins.readConfiguredChain(settings), chain.allows(.collectGarbage)
     else { return [] }
     return try withDirectoryLock(lockDirectory) { () throws(HostFailure) in
       CNIPlugins(chain: chain).collectGarbage(keeping: try attachedSandboxIDs())
@@ -58,14 +58,14 @@ extension PodNetwork {
     let root = lockDirectory
     var nodes = [nodePath]
     if root != nodePath {
-      nodes = try trying(to: "list \(root)") { () throws(Errno) in
+      nodes = try withHostFailure(to: "list \(root)") { () throws(Errno) in
         try Files.list(root).map { root + "/" + $0 }
       }
     }
     var ids: [String] = []
     for node in nodes {
-      for sandbox in try NodeDirectory(node).pods().map(PodSandbox.init) {
-        if let attachment = try sandbox.attachment() {
+      for sandbox in try NodeDirectory(node).listPodDirectories().map(PodSandbox.init) {
+        if let attachment = try sandbox.readNetworkAttachment() {
           if attachment.chain != nil { ids.append(attachment.sandboxID) }
         } else if Files.exists(sandbox.resultPath) {
           throw HostFailure("skipped GC, because \(sandbox.attachmentPath) is unreadable")
@@ -75,18 +75,18 @@ extension PodNetwork {
     return ids.sorted()
   }
 
-  private func check(_ sandbox: PodSandbox) -> PodEventRecord? {
-    guard case .success(let attachment?) = Result(catching: { try sandbox.attachment() }),
+  private func runCNICheck(_ sandbox: PodSandbox) -> PodEventRecord? {
+    guard case .success(let attachment?) = Result(catching: { try sandbox.readNetworkAttachment() }),
       let chain = attachment.chain, chain.allows(.check)
     else { return nil }
     do throws(HostFailure) {
       try withDirectoryLock(sandbox.path) { () throws(HostFailure) in
-        guard try sandbox.attachment() == attachment,
-          let result = try SmallFile.read(
-            at: sandbox.resultPath, as: NetworkResult.init(decoding:)),
-          let namespace = try sandbox.network(ofSandbox: attachment.sandboxID)
+        guard try sandbox.readNetworkAttachment() == attachment,
+          let result = try SmallStateFile.read(
+            at: sandbox.resultPath, as: PodNetworkResult.init(decoding:)),
+          let namespace = try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
         else { return }
-        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).check(result)
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runCheckCommand(result)
       }
       return nil
     } catch {

@@ -13,14 +13,14 @@ public final class PodNetwork: Sendable {
   let settings: NetworkSettings
   let nodePath: String
   private let router: NodeRouter
-  private let resolvers: ResolverLinks
-  let bridgeFilter = BridgeFilter()
+  private let resolvers: PodResolvConfLinks
+  let bridgeFilter = BridgeNetfilter()
 
   public init(_ settings: NetworkSettings, nodeDirectory: String) {
     self.settings = settings
     nodePath = nodeDirectory
     router = NodeRouter(settings, nodeDirectory: nodeDirectory)
-    resolvers = ResolverLinks(nodeDirectory: nodeDirectory)
+    resolvers = PodResolvConfLinks(nodeDirectory: nodeDirectory)
   }
 
   /// Connects the pod and completes its sandbox. Returns the pod's addresses, which do not change
@@ -35,30 +35,30 @@ public final class PodNetwork: Sendable {
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
-      if let existing = try resume(podSandbox, sandboxID: sandbox.id, namespace: namespace) {
+      if let existing = try restoreExistingAttachment(podSandbox, sandboxID: sandbox.id, namespace: namespace) {
         addresses = existing
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
       }
       if !spec.privateAddresses.isEmpty, !podSandbox.isCompleted {
         let used = (addresses + settings.clusterDNS).compactMap { IPAddress($0) }
-        try PrivateSubnets(pod: pod).connect(spec, in: namespace, clusterAddresses: used)
+        try PrivateSubnets(pod: pod).connectPod(spec, in: namespace, clusterAddresses: used)
       }
     }
-    try podSandbox.complete(sandbox, spec, addresses: addresses, settings: settings)
+    try podSandbox.writeSysctlsAndNameFiles(sandbox, spec, addresses: addresses, settings: settings)
     return addresses
   }
 
   /// Returns the network namespace of a connected pod, or nil after a reboot.
-  static func namespace(of pod: PodDirectory) throws(HostFailure) -> String? {
+  static func networkNamespacePath(of pod: PodDirectory) throws(HostFailure) -> String? {
     let sandbox = PodSandbox(pod)
-    guard let attachment = try sandbox.attachment() else { return nil }
-    return try sandbox.network(ofSandbox: attachment.sandboxID)
+    guard let attachment = try sandbox.readNetworkAttachment() else { return nil }
+    return try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
   }
 
   /// Whether the pod was connected in a sandbox that certainly no longer exists.
   static func hasLostSandbox(_ pod: PodDirectory) -> Bool {
-    guard let boot = try? Machine.bootID(), let attachment = try? PodSandbox(pod).attachment()
+    guard let boot = try? Machine.bootID(), let attachment = try? PodSandbox(pod).readNetworkAttachment()
     else { return false }
     return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
   }
@@ -67,7 +67,7 @@ public final class PodNetwork: Sendable {
   static func addresses(of pod: PodDirectory) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
-      return try SmallFile.read(at: path, as: NetworkResult.init(decoding:))?.addresses ?? []
+      return try SmallStateFile.read(at: path, as: PodNetworkResult.init(decoding:))?.addresses ?? []
     } catch {
       return []
     }
@@ -77,68 +77,68 @@ public final class PodNetwork: Sendable {
   static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodEventRecord? {
     guard !spec.bandwidth.isEmpty else { return nil }
     do {
-      return spec.bandwidthWarning(chain: try PodSandbox(pod).attachment()?.chain)
+      return spec.bandwidthWarning(chain: try PodSandbox(pod).readNetworkAttachment()?.chain)
     } catch {
       return spec.bandwidthWarning(chain: nil)
     }
   }
 
   func drainDNSWarnings() -> [PodEventRecord] {
-    DNSBudgetReports(in: nodePath + "/dns").drain(resolvers: resolvers)
+    DNSBudgetReports(in: nodePath + "/dns").drainWarnings(resolvers: resolvers)
   }
 
   /// Disconnects the pod, using only its state files.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let podSandbox = PodSandbox(pod)
-    let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
-    try resolvers.remove(addresses: result?.addresses ?? [])
+    let result = try SmallStateFile.read(at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
+    try resolvers.removeLinks(addresses: result?.addresses ?? [])
     // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
     // still read the result.
-    try trying(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
+    try withHostFailure(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
       guard Files.exists(podSandbox.resultPath) else { return }
       try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
     }
-    if let attachment = try podSandbox.attachment() { try undo(attachment, in: podSandbox) }
-    try SmallFile.remove(at: podSandbox.previousResultPath)
-    try SmallFile.remove(at: podSandbox.attachmentPath)
+    if let attachment = try podSandbox.readNetworkAttachment() { try undoAttachment(attachment, in: podSandbox) }
+    try SmallStateFile.remove(at: podSandbox.previousResultPath)
+    try SmallStateFile.remove(at: podSandbox.attachmentPath)
   }
 
   /// Restores tables and routes that other software has removed. It may run concurrently with any
   /// other call.
-  func repair() throws(HostFailure) {
-    try bridgeFilter.repair()
-    try router.repair()
+  func repairTablesAndRoutes() throws(HostFailure) {
+    try bridgeFilter.restoreSysctls()
+    try router.repairTablesAndRoutes()
   }
 
   /// Removes the node's tables and routes, using only its state files.
-  public func removeAll() throws(HostFailure) { try router.removeAll() }
+  public func removeTablesAndRoutes() throws(HostFailure) { try router.removeTablesAndRoutes() }
 
-  private func undo(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
+  private func undoAttachment(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
-    let namespace = try podSandbox.network(ofSandbox: attachment.sandboxID)
-    let result = try SmallFile.read(
-      at: podSandbox.previousResultPath, as: NetworkResult.init(decoding:))
+    let namespace = try podSandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
+    let result = try SmallStateFile.read(
+      at: podSandbox.previousResultPath, as: PodNetworkResult.init(decoding:))
     // DEL must not overlap with the pod's CHECK or with GC.
     try withDirectoryLock(podSandbox.path) { () throws(HostFailure) in
       try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
-        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).delete(result)
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runDeleteCommand(result)
       }
     }
   }
 
   /// Returns the addresses of an already connected pod, and restores any missing rules.
-  private func resume(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
+  private func restoreExistingAttachment(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
     throws(HostFailure) -> [String]?
   {
-    guard let attachment = try podSandbox.attachment(), attachment.sandboxID == sandboxID,
-      let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
+    guard let attachment = try podSandbox.readNetworkAttachment(), attachment.sandboxID == sandboxID,
+      let result = try SmallStateFile.read(at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
     else { return nil }
     if attachment.chain == nil {
-      try router.adopt(
+      try router.adoptConnectedPod(
         PodLink(attachment), addresses: result.addresses.compactMap { IPAddress($0) },
         namespace: namespace)
     } else {
-      try router.protectPluginPods()
+      try router.dropUnencryptedCNIPodTraffic()
     }
     try bridgeFilter.enableIfNeeded(attachment.chain)
     // Earlier releases created links that the DNS server cannot follow.
@@ -146,7 +146,7 @@ public final class PodNetwork: Sendable {
       resolvers.pod(at: address) != attachment.pod
     {
       // The links are optional, because the pod must keep running on a full disk.
-      try? resolvers.add(podSandbox, of: attachment.pod, addresses: result.addresses)
+      try? resolvers.addLinks(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses
   }
@@ -155,30 +155,30 @@ public final class PodNetwork: Sendable {
     _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
     let podSandbox = PodSandbox(pod)
-    let isCorrupt = try podSandbox.attachment() == nil && Files.exists(podSandbox.attachmentPath)
+    let isCorrupt = try podSandbox.readNetworkAttachment() == nil && Files.exists(podSandbox.attachmentPath)
     try detach(pod)
-    let chain = try CNIPlugins.configuredChain(settings, for: spec)
+    let chain = try CNIPlugins.readConfiguredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
     // With a corrupt attachment file, `detach` could not determine the pod's link.
-    if isCorrupt { try undo(attachment, in: podSandbox) }
-    let result: NetworkResult
+    if isCorrupt { try undoAttachment(attachment, in: podSandbox) }
+    let result: PodNetworkResult
     if let chain {
-      try router.protectPluginPods()
+      try router.dropUnencryptedCNIPodTraffic()
       // Plugins store their addresses on disk, so DEL must be called even after a power failure.
-      try trying(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
+      try withHostFailure(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
         try Files.replace(podSandbox.attachmentPath, with: attachment.encoded)
         try Files.syncDirectory(pod.path)
       }
       result = try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
-        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runAddCommand()
       }
       try bridgeFilter.enableIfNeeded(chain)
     } else {
-      try SmallFile.write(attachment.encoded, at: podSandbox.attachmentPath)
-      result = NetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
+      try SmallStateFile.write(attachment.encoded, at: podSandbox.attachmentPath)
+      result = PodNetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
     }
-    try SmallFile.write(result.encoded, at: podSandbox.resultPath)
-    try resolvers.add(podSandbox, of: spec.pod, addresses: result.addresses)
+    try SmallStateFile.write(result.encoded, at: podSandbox.resultPath)
+    try resolvers.addLinks(podSandbox, of: spec.pod, addresses: result.addresses)
     return result.addresses
   }
 }
@@ -188,7 +188,7 @@ extension PodSandbox {
   var resultPath: String { path + "/result" }
   fileprivate var previousResultPath: String { path + "/result.former" }
 
-  func attachment() throws(HostFailure) -> PodAttachment? {
-    try SmallFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))
+  func readNetworkAttachment() throws(HostFailure) -> PodAttachment? {
+    try SmallStateFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))
   }
 }

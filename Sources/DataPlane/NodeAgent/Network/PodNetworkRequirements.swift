@@ -5,8 +5,8 @@ import NodeAgentCore
 /// The host requirements of the built-in pod network.
 enum PodNetworkRequirements {
   /// Throws the first requirement that is not met, with its fix. It changes nothing.
-  static func check() throws(HostFailure) {
-    _ = try NFTable.program()
+  static func checkHost() throws(HostFailure) {
+    _ = try NFTable.nftProgramPath()
     do throws(Errno) {
       _ = try Files.open("/proc/sys/net/ipv4/ip_forward", .write)
     } catch {

@@ -8,9 +8,9 @@ import StoreClient
 /// Runs a `PolicyCore` alongside the agent's core. It withholds a pod's addresses from the agent's
 /// core until the pod's network policies are in the kernel. All methods must be called on the
 /// loop's thread.
-final class PolicyEnforcer {
+final class NetworkPolicyEnforcer {
   private let host: CoreHost<PolicyCore>
-  private let storeCaller: StoreCaller
+  private let storeCaller: StoreEffectExecutor
   private let logger: Logger
   private let tables: [KernelPolicyTable]
   private var pendingAdmissions: [String: (HostFailure?) -> Void] = [:]
@@ -21,7 +21,7 @@ final class PolicyEnforcer {
   /// The latest contents of the disk cache that have not been saved yet.
   private var unsaved: Bytes??
   /// Commands that are delayed until the given number of cache saves have finished.
-  private var delayed: (orders: [IPFamily: PolicyCore.Command], saves: Int)?
+  private var delayed: (orders: [IPFamily: PolicyCore.KernelCommand], saves: Int)?
 
   static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
 
@@ -32,10 +32,10 @@ final class PolicyEnforcer {
     (self.loop, cachePath) = (loop, Self.cachePath(in: configuration.directory))
     let nameServers = configuration.network.clusterDNS.compactMap { IPAddress($0) }
     let host = CoreHost(
-      PolicyCore(nameServers: nameServers, entropy: Machine.randomWord()), on: loop)
+      PolicyCore(nameServers: nameServers, entropy: Machine.randomUInt64()), on: loop)
     self.host = host
     self.logger = logger
-    storeCaller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    storeCaller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
     tables = IPFamily.allCases.map { KernelPolicyTable($0, nodeDirectory: configuration.directory) }
     host.setEffectHandler { [weak self] in self?.perform($0) }
   }
@@ -64,7 +64,7 @@ final class PolicyEnforcer {
   }
 
   /// Calls `body` with nil once the pod may start, or with the reason why it may not.
-  func admit(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void) {
+  func admitPod(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void) {
     guard !addresses.isEmpty else { return body(nil) }
     pendingAdmissions[uid] = body
     host.enqueue(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
@@ -81,29 +81,29 @@ final class PolicyEnforcer {
     case .store(let effect): storeCaller.perform(effect)
     case .save(let contents):
       unsaved = .some(contents)
-      saveNext()
+      savePendingCache()
     case .write(let commands):
-      guard isSaving else { return write(commands) }
+      guard isSaving else { return applyCommands(commands) }
       delayed = (commands, saves: unsaved == nil ? 1 : 2)
     case .admit(let uid, let reason):
       pendingAdmissions.removeValue(forKey: uid)?(reason.map { HostFailure($0) })
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let entry):
       logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
     }
   }
 
-  private func write(_ commands: [IPFamily: PolicyCore.Command]) {
-    var outcomes: [IPFamily: PolicyCore.Outcome] = [:]
+  private func applyCommands(_ commands: [IPFamily: PolicyCore.KernelCommand]) {
+    var outcomes: [IPFamily: PolicyCore.KernelCommandOutcome] = [:]
     for table in tables { outcomes[table.family] = commands[table.family].map(table.execute) }
     host.enqueue(.done(outcomes))
   }
 
-  private func saveNext() {
+  private func savePendingCache() {
     guard !isSaving, let contents = unsaved.take() else { return }
     isSaving = true
     loop.offload(to: worker) { [cachePath] in
-      PolicyEnforcer.save(contents, at: cachePath)
+      NetworkPolicyEnforcer.saveCache(contents, at: cachePath)
     } completion: { [self] failure in
       if let failure {
         logger.warn(
@@ -112,12 +112,12 @@ final class PolicyEnforcer {
       }
       isSaving = false
       delayed?.saves -= 1
-      if delayed?.saves == 0, let commands = delayed.take()?.orders { write(commands) }
-      saveNext()
+      if delayed?.saves == 0, let commands = delayed.take()?.orders { applyCommands(commands) }
+      savePendingCache()
     }
   }
 
-  private static func save(_ contents: Bytes?, at path: String) -> Errno? {
+  private static func saveCache(_ contents: Bytes?, at path: String) -> Errno? {
     do throws(Errno) {
       if let contents {
         try Files.replace(path, with: contents)

@@ -17,7 +17,7 @@ struct PrivateSubnets {
   private static let mtu: UInt32 = 1500
 
   /// Adds the interfaces `net0`, `net1` and so on. No subnet may contain one of `clusterAddresses`.
-  func connect(_ spec: SandboxSpec, in network: String, clusterAddresses: [IPAddress])
+  func connectPod(_ spec: SandboxSpec, in network: String, clusterAddresses: [IPAddress])
     throws(HostFailure)
   {
     for (index, request) in spec.privateAddresses.enumerated() {
@@ -27,9 +27,9 @@ struct PrivateSubnets {
           "\(ContainerControl.privateSubnetConflict) \(subnet) contains the cluster address "
             + "\(address); choose another")
       }
-      let subnetNamespace = try namespace(
+      let subnetNamespace = try mountSubnetNamespace(
         named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")
-      let isConnected = try trying(to: "connect to the subnet \(subnet)") { () throws(Errno) in
+      let isConnected = try withHostFailure(to: "connect to the subnet \(subnet)") { () throws(Errno) in
         try Self.addInterface("net\(index)", for: request, in: network, to: subnetNamespace)
       }
       guard isConnected else {
@@ -42,18 +42,18 @@ struct PrivateSubnets {
 
   /// Frees the addresses, given the names of the sandbox's files. A container of another pod can
   /// keep the network namespace, and with it the interfaces, for longer.
-  static func disconnect(_ network: String, sandboxFiles: [String]) throws(Errno) {
+  static func disconnectPod(_ network: String, sandboxFiles: [String]) throws(Errno) {
     let count = sandboxFiles.count { $0.hasPrefix(bytes: filePrefix) }
     guard count > 0, Mounts.isMountPoint(network) else { return }
     for index in 0..<count { try removeInterface("net\(index)", in: network) }
   }
 
   /// Mounts the subnet's namespace in the sandbox, and returns the path.
-  private func namespace(named name: String) throws(HostFailure) -> String {
+  private func mountSubnetNamespace(named name: String) throws(HostFailure) -> String {
     let (node, mountPath) = (NodeDirectory(containing: pod), "\(PodSandbox(pod).path)/\(name)")
     try withDirectoryLock(node.podsPath) { () throws(HostFailure) in
-      let paths = try node.pods().map { "\(PodSandbox($0).path)/\(name)" }
-      try trying(to: "mount \(mountPath)") { () throws(Errno) in
+      let paths = try node.listPodDirectories().map { "\(PodSandbox($0).path)/\(name)" }
+      try withHostFailure(to: "mount \(mountPath)") { () throws(Errno) in
         try Mounts.removeTree(mountPath)
         guard let existing = paths.first(where: Mounts.isMountPoint) else {
           return try Namespaces.create(.network, at: mountPath)
@@ -67,10 +67,10 @@ struct PrivateSubnets {
 
   /// Returns false if all candidate addresses are in use.
   private static func addInterface(
-    _ name: String, for request: PrivateAddress, in network: String, to subnetNamespace: String
+    _ name: String, for request: PrivateAddressRequest, in network: String, to subnetNamespace: String
   ) throws(Errno) -> Bool {
     try removeInterface(name, in: network)
-    var kernel = try NetlinkSocket.routes(in: network)
+    var kernel = try NetlinkSocket.openRouteSocket(in: network)
     let peerNamespace = try Files.open(subnetNamespace, .read)
     defer { extendLifetime(peerNamespace) }
     for address in request.candidates {
@@ -78,8 +78,8 @@ struct PrivateSubnets {
       let id = CRC32C.checksum(Bytes(address.octets))
       let hardwareAddress = [0x02, 0x42] + IPAddress(.v4, bits: UInt128(id)).octets
       do throws(Errno) {
-        try kernel.perform([
-          NetworkLink.addVeth(
+        try kernel.sendRequests([
+          NetworkLink.addVethRequest(
             named: name, hardwareAddress: hardwareAddress, mtu: mtu, peer: "port\(id)",
             peerNamespace: peerNamespace.rawValue)
         ])
@@ -87,13 +87,13 @@ struct PrivateSubnets {
         continue
       }
       try addToBridge("port\(id)", in: subnetNamespace)
-      try Namespaces.within(network: network) { () throws(Errno) in
+      try Namespaces.withNamespace(network: network) { () throws(Errno) in
         try IPStack.setIPv6(address.family == .v6, onLink: name)
       }
-      let index = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init).index
-      try kernel.perform([
-        NetworkLink.setUp(index: index),
-        NetworkLink.addAddress(
+      let index = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init).index
+      try kernel.sendRequests([
+        NetworkLink.linkUpRequest(index: index),
+        NetworkLink.addAddressRequest(
           address, prefixLength: request.subnet.prefixLength, scope: .global, index: index),
       ])
       return true
@@ -102,25 +102,25 @@ struct PrivateSubnets {
   }
 
   private static func addToBridge(_ name: String, in subnetNamespace: String) throws(Errno) {
-    var kernel = try NetlinkSocket.routes(in: subnetNamespace)
+    var kernel = try NetlinkSocket.openRouteSocket(in: subnetNamespace)
     try ignoringErrno(.exists) { () throws(Errno) in
-      try kernel.perform([
-        NetworkLink.addBridge(
+      try kernel.sendRequests([
+        NetworkLink.addBridgeRequest(
           named: bridge, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu)
       ])
     }
-    let master = try kernel.reply(to: NetworkLink.find(named: bridge), NetworkLink.init).index
-    let port = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init).index
-    try kernel.perform([
-      NetworkLink.setUp(index: master), NetworkLink.join(index: port, bridge: master),
-      NetworkLink.setUp(index: port),
+    let master = try kernel.reply(to: NetworkLink.getRequest(named: bridge), NetworkLink.init).index
+    let port = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init).index
+    try kernel.sendRequests([
+      NetworkLink.linkUpRequest(index: master), NetworkLink.joinBridgeRequest(index: port, bridge: master),
+      NetworkLink.linkUpRequest(index: port),
     ])
   }
 
   private static func removeInterface(_ name: String, in network: String) throws(Errno) {
-    var kernel = try NetlinkSocket.routes(in: network)
+    var kernel = try NetlinkSocket.openRouteSocket(in: network)
     try ignoringErrno(.noDevice) { () throws(Errno) in
-      try kernel.perform([NetworkLink.delete(named: name)])
+      try kernel.sendRequests([NetworkLink.deleteRequest(named: name)])
     }
   }
 }

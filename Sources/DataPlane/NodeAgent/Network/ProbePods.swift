@@ -7,7 +7,7 @@ public import NodeAgentCore
 ///
 /// They have the first and the last address of the node's range, which no pod gets. The other nodes
 /// therefore know the server's address without a lookup.
-public final class ProbePods: Sendable {
+public final class NetworkCheckPods: Sendable {
   public let client: TestPod
   public let server: TestPod
   private let namespace: String
@@ -22,13 +22,13 @@ public final class ProbePods: Sendable {
   /// Creates the pods in the calling thread's network namespace. They exist until this object is
   /// released or the process exits.
   public init(_ settings: NetworkSettings, directory: String) throws(HostFailure) {
-    try Self.remove()
+    try Self.removeLinks()
     let (range, router) = (
       settings.families[0].podRange, NodeRouter(settings, nodeDirectory: directory)
     )
     let hostBits = (UInt32(1) << UInt32(32 - max(range.prefixLength, 1))) - 1
     func pod(_ link: String, at address: IPAddress) throws(HostFailure) -> TestPod {
-      try trying(to: "create a test pod") { () throws(Errno) in
+      try withHostFailure(to: "create a test pod") { () throws(Errno) in
         let pod = try TestPod(mountPoint: directory + "/probe-namespace", addresses: [address])
         try router.connect(
           PodLink(name: link, podInterface: PodLink.defaultPodInterface, ports: []),
@@ -52,9 +52,9 @@ public final class ProbePods: Sendable {
       }
 
       """
-    try trying(to: "enter a test pod") { [namespace] () throws(Errno) in
-      try Namespaces.within(network: namespace) {
-        Result { () throws(HostFailure) in try table.load(script) }
+    try withHostFailure(to: "enter a test pod") { [namespace] () throws(Errno) in
+      try Namespaces.withNamespace(network: namespace) {
+        Result { () throws(HostFailure) in try table.loadScript(script) }
       }
     }.get()
   }
@@ -78,16 +78,16 @@ public final class ProbePods: Sendable {
   }
 
   /// Deletes the links. The kernel would do that only some time after their process has exited.
-  public static func remove() throws(HostFailure) {
+  public static func removeLinks() throws(HostFailure) {
     for name in linkNames {
-      try trying(to: "remove the veth pair \(name)") { () throws(Errno) in
-        try NetlinkSocket.change(NetworkLink.delete(named: name), ignoring: .noDevice)
+      try withHostFailure(to: "remove the veth pair \(name)") { () throws(Errno) in
+        try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: name), ignoring: .noDevice)
       }
     }
   }
 
   public func listen() throws(Errno) -> Socket {
-    try Namespaces.within(network: namespace) { () throws(Errno) in
+    try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
       try Socket.listen(on: SocketAddress(SocketHost(server.addresses[0]), port: Self.port))
     }
   }
@@ -102,14 +102,14 @@ public final class ProbePods: Sendable {
 
   /// Connects to a node's server from `pod`, or else from the calling thread's namespace. Returns
   /// that node's Ingress ports, or nil if the connection works but the server is too busy.
-  public static func request(_ address: IPAddress, from pod: TestPod?) throws(HostFailure)
+  public static func requestIngressPorts(_ address: IPAddress, from pod: TestPod?) throws(HostFailure)
     -> [UInt16]?
   {
     let endpoint = IPEndpoint(address, port: port)
     var response: [UInt8] = []
     do throws(Errno) {
       let socket =
-        if let pod { try pod.open(to: endpoint) } else {
+        if let pod { try pod.openConnection(to: endpoint) } else {
           try NetworkInspector.connect(to: endpoint)
         }
       while response.count < 2 * paddingBytes,

@@ -5,25 +5,25 @@ public import NodeAgentCore
 /// A directory in which each pod's address is a link to the pod's resolv.conf. The node's DNS
 /// server reads a client's search list from it. The links are hard links, because that server
 /// cannot enter the pods' directories. The target of the symbolic link `ADDRESS.pod` names the pod.
-public struct ResolverLinks: Sendable {
+public struct PodResolvConfLinks: Sendable {
   public let path: String
 
   public init(nodeDirectory: String) {
     path = nodeDirectory + "/resolvers"
   }
 
-  public func pod(at address: IPAddress) -> PodName? {
+  public func pod(at address: IPAddress) -> PodIdentity? {
     let fields = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
     guard fields.count == 3 else { return nil }
-    return PodName(namespace: String(fields[0]), name: String(fields[1]), uid: String(fields[2]))
+    return PodIdentity(namespace: String(fields[0]), name: String(fields[1]), uid: String(fields[2]))
   }
 
-  func add(_ sandbox: PodSandbox, of pod: PodName, addresses: [String]) throws(HostFailure) {
-    try remove(addresses: addresses)
-    for link in links(addresses) {
-      try trying(to: "create \(link)") { () throws(Errno) in
+  func addLinks(_ sandbox: PodSandbox, of pod: PodIdentity, addresses: [String]) throws(HostFailure) {
+    try removeLinks(addresses: addresses)
+    for link in linkPaths(addresses) {
+      try withHostFailure(to: "create \(link)") { () throws(Errno) in
         try Files.makeDirectories(path)
-        try Files.makeLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
+        try Files.makeSymbolicLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
         do throws(Errno) {
           try Files.makeHardLink(link, to: sandbox.resolverPath)
         } catch .crossesDevices, .notFound {
@@ -33,11 +33,11 @@ public struct ResolverLinks: Sendable {
     }
   }
 
-  func remove(addresses: [String]) throws(HostFailure) {
-    for link in links(addresses).flatMap({ [$0, $0 + ".pod"] }) { try SmallFile.remove(at: link) }
+  func removeLinks(addresses: [String]) throws(HostFailure) {
+    for link in linkPaths(addresses).flatMap({ [$0, $0 + ".pod"] }) { try SmallStateFile.remove(at: link) }
   }
 
-  private func links(_ addresses: [String]) -> [String] {
+  private func linkPaths(_ addresses: [String]) -> [String] {
     addresses.compactMap { IPv4Address($0) }.map { "\(path)/\($0)" }
   }
 }

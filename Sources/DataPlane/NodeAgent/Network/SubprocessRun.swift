@@ -3,7 +3,7 @@ public import Linux
 public import NodeAgentCore
 
 /// The result of running a short-lived program synchronously.
-public struct SubprocessRun {
+public struct SubprocessResult {
   public let exit: ProcessExit
   public let output: Bytes
   public let errors: Bytes
@@ -18,16 +18,16 @@ public struct SubprocessRun {
   /// Runs the program. After `timeout`, its whole process group is killed.
   public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration) throws(HostFailure)
   {
-    var streams = try trying(to: "create pipes") { () throws(Errno) in try Streams(input: input) }
+    var streams = try withHostFailure(to: "create pipes") { () throws(Errno) in try SubprocessPipes(input: input) }
     var program = program
     program.descriptors = streams.childDescriptors
     program.newGroup = true
     // A program that outlived the agent could race with the next agent's call for the same pod.
     program.deathSignal = .kill
-    let exit = try trying(to: "run \(program.path)") { () throws(Errno) -> ProcessExit? in
+    let exit = try withHostFailure(to: "run \(program.path)") { () throws(Errno) -> ProcessExit? in
       let child = try Process.spawn(program)
       let hasExited = Result { () throws(Errno) in
-        try streams.transfer(untilExitOf: child, deadline: Machine.now() + timeout)
+        try streams.transferData(untilExitOf: child, deadline: Machine.now() + timeout)
       }
       if hasExited != .success(true) { try Process.signalGroup(child.pid, .kill) }
       let exit = try child.wait()
@@ -50,19 +50,19 @@ public struct SubprocessRun {
 /// The three standard pipes of a child process. The child's ends stay open here too, so that
 /// writing never raises SIGPIPE. Completion is detected by the child's exit, because a daemon that
 /// it starts may keep the pipes open forever.
-private struct Streams: ~Copyable {
+private struct SubprocessPipes: ~Copyable {
   private let inputReader: FileDescriptor
   private var inputWriter: FileDescriptor?
   private var unwritten: Bytes
-  var output: Sink
-  var errors: Sink
+  var output: OutputCollector
+  var errors: OutputCollector
 
   init(input: Bytes) throws(Errno) {
     let pipe = try Pipe()
     try pipe.writer.setNonblocking()
     let reader = try pipe.reader.duplicate()
-    let output = try Sink()
-    let errors = try Sink()
+    let output = try OutputCollector()
+    let errors = try OutputCollector()
     inputReader = reader
     inputWriter = pipe.takeWriter()
     unwritten = input
@@ -75,7 +75,7 @@ private struct Streams: ~Copyable {
   }
 
   /// Transfers input and output until the child exits. Returns false if the deadline expires first.
-  mutating func transfer(untilExitOf child: Process, deadline: Instant) throws(Errno) -> Bool {
+  mutating func transferData(untilExitOf child: Process, deadline: Instant) throws(Errno) -> Bool {
     let (streamTag, exitTag): (UInt64, UInt64) = (0, 1)
     let process = try ProcessDescriptor(pid: child.pid)
     defer { extendLifetime(process) }
@@ -106,7 +106,7 @@ private struct Streams: ~Copyable {
   }
 }
 
-private struct Sink: ~Copyable {
+private struct OutputCollector: ~Copyable {
   let pipe: Pipe
   var buffer = ByteBuffer()
 
@@ -119,8 +119,8 @@ private struct Sink: ~Copyable {
   /// A single read empties the pipe, whose capacity is less than the requested size.
   mutating func drain() throws(Errno) {
     do {
-      let part = try pipe.reader.read(SubprocessRun.outputBytesMax)
-      buffer.write(part.prefix(min(part.count, SubprocessRun.outputBytesMax - buffer.count)))
+      let part = try pipe.reader.read(SubprocessResult.outputBytesMax)
+      buffer.write(part.prefix(min(part.count, SubprocessResult.outputBytesMax - buffer.count)))
     } catch {
       guard error == .wouldBlock else { throw error }
     }

@@ -18,23 +18,23 @@ public final class TestPodNetwork {
 
   /// Adds a test pod to the node in whose network namespace the calling thread runs.
   public func addPod() throws(HostFailure) -> TestPod {
-    let empty = try trying(to: "create a network namespace") { () throws(Errno) in
+    let empty = try withHostFailure(to: "create a network namespace") { () throws(Errno) in
       try Files.makeDirectories(directory)
       return try TestPod(mountPoint: directory + "/namespace", addresses: [])
     }
-    let id = "t" + String(UInt32(truncatingIfNeeded: Machine.randomWord()), radix: 16)
+    let id = "t" + String(UInt32(truncatingIfNeeded: Machine.randomUInt64()), radix: 16)
     let link = PodLink(sandboxID: id, ports: [])
     links.append(link)
     let addresses = try router.connect(link, to: empty.namespacePath)
-    empty.assigned.with { $0 = addresses }
+    empty.assigned.withLock { $0 = addresses }
     return empty
   }
 
   /// Removes all test pods, their routes and rules, and the directory.
-  public func remove() throws(HostFailure) {
+  public func removeAllPods() throws(HostFailure) {
     while let link = links.popLast() { try router.disconnect(link) }
-    try router.removeAll()
-    try trying(to: "remove \(directory)") { () throws(Errno) in try Mounts.removeTree(directory) }
+    try router.removeTablesAndRoutes()
+    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in try Mounts.removeTree(directory) }
   }
 }
 
@@ -45,7 +45,7 @@ public final class TestPod: Sendable {
   private let namespace: FileDescriptor
 
   /// One address for each IP family, IPv4 first.
-  public var addresses: [IPAddress] { assigned.with { $0 } }
+  public var addresses: [IPAddress] { assigned.withLock { $0 } }
   var namespacePath: String { namespace.procPath }
 
   init(mountPoint: String, addresses: [IPAddress]) throws(Errno) {
@@ -61,7 +61,7 @@ public final class TestPod: Sendable {
   /// Otherwise the server would retransmit to the removed pod. Once the node has no pod routes, it
   /// responds with an ICMP redirect, which makes the address unreachable for several minutes.
   public func connect(to endpoint: IPEndpoint) throws(Errno) {
-    let socket = try open(to: endpoint)
+    let socket = try openConnection(to: endpoint)
     defer { extendLifetime(socket) }
     try socket.shutdownWrite()
     _ = try Self.wait(for: .peerClosed, on: socket.rawValue)
@@ -69,11 +69,11 @@ public final class TestPod: Sendable {
 
   /// Opens a TCP connection from this pod to a temporary listener in `server`.
   public func connect(to server: TestPod, at address: IPAddress) throws(Errno) {
-    let listener = try Namespaces.within(network: server.namespace.procPath) { () throws(Errno) in
+    let listener = try Namespaces.withNamespace(network: server.namespace.procPath) { () throws(Errno) in
       try Socket.listen(on: SocketAddress(SocketHost(address), port: 0))
     }
     defer { extendLifetime(listener) }
-    _ = try open(to: try listener.localAddress().endpoint)
+    _ = try openConnection(to: try listener.localAddress().endpoint)
   }
 
   /// Opens a TCP connection from the calling thread's network namespace, and closes it.
@@ -82,15 +82,15 @@ public final class TestPod: Sendable {
   }
 
   /// Sends a DNS query over UDP from this pod, and waits for any response.
-  public func query(_ name: String, at server: IPAddress) throws(Errno) {
+  public func sendDNSQuery(_ name: String, at server: IPAddress) throws(Errno) {
     guard let name = DomainName(name) else { throw .invalid }
     let address = SocketAddress(SocketHost(server), port: 53)
-    let socket = try Namespaces.within(network: namespace.procPath) { () throws(Errno) in
+    let socket = try Namespaces.withNamespace(network: namespace.procPath) { () throws(Errno) in
       try DatagramSocket.connect(to: address)
     }
     defer { extendLifetime(socket) }
     let query = DNSMessage(
-      id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
+      id: UInt16(truncatingIfNeeded: Machine.randomUInt64()), flags: .recursionDesired,
       question: Question(name, .a), edns: DNSMessage.EDNS())
     try socket.send(query.encoded(), to: address)
     guard let readiness = try Self.wait(for: .readable, on: socket.rawValue) else {
@@ -99,8 +99,8 @@ public final class TestPod: Sendable {
     if readiness.contains(.failed) { throw .connectionRefused }
   }
 
-  func open(to endpoint: IPEndpoint) throws(Errno) -> Socket {
-    try Namespaces.within(network: namespace.procPath) { () throws(Errno) in
+  func openConnection(to endpoint: IPEndpoint) throws(Errno) -> Socket {
+    try Namespaces.withNamespace(network: namespace.procPath) { () throws(Errno) in
       try NetworkInspector.connect(to: endpoint)
     }
   }

@@ -13,34 +13,34 @@ struct VethPair {
   init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     let peerNamespace = try Files.open(namespace, .read)
-    try kernel.perform([
-      NetworkLink.addVeth(
+    try kernel.sendRequests([
+      NetworkLink.addVethRequest(
         named: link.name, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu,
         peer: link.podInterface, peerNamespace: peerNamespace.rawValue)
     ])
     try peerNamespace.close()
     self.namespace = namespace
     podInterface = link.podInterface
-    hostIndex = try kernel.reply(to: NetworkLink.find(named: link.name), NetworkLink.init).index
+    hostIndex = try kernel.reply(to: NetworkLink.getRequest(named: link.name), NetworkLink.init).index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
       try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
     let gateways = families.map { [hostIndex] in
-      NetworkLink.addAddress(
-        PodLink.gateway($0), prefixLength: $0 == .v4 ? 32 : 64, scope: .link, index: hostIndex)
+      NetworkLink.addAddressRequest(
+        PodLink.gatewayAddress($0), prefixLength: $0 == .v4 ? 32 : 64, scope: .link, index: hostIndex)
     }
-    try kernel.perform(gateways + [NetworkLink.setUp(index: hostIndex)])
+    try kernel.sendRequests(gateways + [NetworkLink.linkUpRequest(index: hostIndex)])
   }
 
   /// Adds a route to the pod for the first address that has no route yet. Returns nil if all are in
   /// use.
-  func routeFirstFree(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
+  func routeFirstFreeAddress(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
     var kernel = try NetlinkSocket(.route)
     for address in addresses {
       let route = NetworkRoute(to: IPRange(only: address), linkIndex: hostIndex)
       do {
-        try kernel.perform([route.addition])
+        try kernel.sendRequests([route.addition])
         return address
       } catch {
         guard error == .exists else { throw error }
@@ -55,12 +55,12 @@ struct VethPair {
     var kernel = try NetlinkSocket(.route)
     if link.isUp, kernel.route(to: address)?.linkIndex == link.index { return true }
     let family = address.family
-    let gateway = NetworkLink.addAddress(
-      PodLink.gateway(family), prefixLength: family == .v4 ? 32 : 64, scope: .link,
+    let gateway = NetworkLink.addAddressRequest(
+      PodLink.gatewayAddress(family), prefixLength: family == .v4 ? 32 : 64, scope: .link,
       index: link.index)
     let route = NetworkRoute(to: IPRange(only: address), linkIndex: link.index)
-    for request in [NetworkLink.setUp(index: link.index), gateway, route.addition] {
-      try NetlinkSocket.change(request, ignoring: .exists)
+    for request in [NetworkLink.linkUpRequest(index: link.index), gateway, route.addition] {
+      try NetlinkSocket.performChange(request, ignoring: .exists)
     }
     return kernel.route(to: address)?.linkIndex == link.index
   }
@@ -69,31 +69,31 @@ struct VethPair {
   static func setMTU(_ mtu: UInt32, of link: PodLink, namespace: String) throws(Errno) {
     var host = try NetlinkSocket(.route)
     guard let hostSide = try host.link(named: link.name), hostSide.mtu != mtu else { return }
-    var pod = try NetlinkSocket.routes(in: namespace)
+    var pod = try NetlinkSocket.openRouteSocket(in: namespace)
     if let podSide = try pod.link(named: link.podInterface) {
-      try pod.perform([NetworkLink.setMTU(mtu, index: podSide.index)])
+      try pod.sendRequests([NetworkLink.setMTURequest(mtu, index: podSide.index)])
     }
-    try host.perform([NetworkLink.setMTU(mtu, index: hostSide.index)])
+    try host.sendRequests([NetworkLink.setMTURequest(mtu, index: hostSide.index)])
   }
 
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
     if addresses.first(of: .v6) != nil {
-      try Namespaces.within(network: namespace) { () throws(Errno) in
+      try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
         try IPStack.setIPv6(true, onLink: podInterface)
       }
     }
-    var kernel = try NetlinkSocket.routes(in: namespace)
-    let index = try kernel.reply(to: NetworkLink.find(named: podInterface), NetworkLink.init)
+    var kernel = try NetlinkSocket.openRouteSocket(in: namespace)
+    let index = try kernel.reply(to: NetworkLink.getRequest(named: podInterface), NetworkLink.init)
       .index
     let requests = addresses.flatMap { address in
-      let (family, gateway) = (address.family, PodLink.gateway(address.family))
+      let (family, gateway) = (address.family, PodLink.gatewayAddress(address.family))
       return [
-        NetworkLink.addAddress(
+        NetworkLink.addAddressRequest(
           address, prefixLength: family.addressBits, scope: .global, index: index),
         NetworkRoute(to: IPRange(only: gateway), linkIndex: index).addition,
         NetworkRoute(to: IPRange(all: family), via: gateway, linkIndex: index).addition,
       ]
     }
-    try kernel.perform([NetworkLink.setUp(index: index)] + requests)
+    try kernel.sendRequests([NetworkLink.linkUpRequest(index: index)] + requests)
   }
 }

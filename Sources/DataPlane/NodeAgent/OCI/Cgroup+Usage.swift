@@ -7,19 +7,19 @@ extension Cgroup {
   var counters: UsageSample.Counters? {
     guard let cpuTime, let memoryBytes else { return nil }
     let inactive = statValue(
-      select(v1: "total_inactive_file", v2: "inactive_file"), in: "memory.stat")
+      selectByVersion(v1: "total_inactive_file", v2: "inactive_file"), in: "memory.stat")
     return UsageSample.Counters(cpuTime: cpuTime, workingSetBytes: max(0, memoryBytes - inactive))
   }
 
   var consumption: AttemptUsage? {
     guard let cpuTime, cpuTime > .zero else { return nil }
-    let peak = number(in: select(v1: "memory.max_usage_in_bytes", v2: "memory.peak"))
+    let peak = readNumber(in: selectByVersion(v1: "memory.max_usage_in_bytes", v2: "memory.peak"))
     return AttemptUsage(cpuMicroseconds: cpuTime.nanoseconds / 1000, peakMemoryBytes: peak ?? 0)
   }
 
   var stats: CgroupStats? {
     guard let memoryBytes else { return nil }
-    let (cpu, memory) = (statValues(in: "cpu.stat"), statValues(in: "memory.stat"))
+    let (cpu, memory) = (readStatLookup(in: "cpu.stat"), readStatLookup(in: "memory.stat"))
     var result = CgroupStats()
     result.path = name
     result.periods = cpu("nr_periods")
@@ -27,44 +27,44 @@ extension Cgroup {
     result.throttledTime =
       version == .v1 ? .nanoseconds(cpu("throttled_time")) : .microseconds(cpu("throttled_usec"))
     result.memoryBytes = memoryBytes
-    result.anonymousBytes = memory(select(v1: "total_rss", v2: "anon"))
-    result.cacheBytes = memory(select(v1: "total_cache", v2: "file"))
+    result.anonymousBytes = memory(selectByVersion(v1: "total_rss", v2: "anon"))
+    result.cacheBytes = memory(selectByVersion(v1: "total_cache", v2: "file"))
     // cgroup v1 represents "no limit" as a number close to the maximum.
     if let limit = values.memoryBytes, limit < 1 << 62 { result.memoryLimitBytes = limit }
     result.outOfMemoryKills = Int64(outOfMemoryKills)
     result.swapBytes =
-      version == .v1 ? memory("total_swap") : number(in: "memory.swap.current") ?? 0
-    result.pageFaults = memory(select(v1: "total_pgfault", v2: "pgfault"))
-    result.majorPageFaults = memory(select(v1: "total_pgmajfault", v2: "pgmajfault"))
-    result.quotaMicroseconds = number(in: version.quotaFile)
-    result.threads = number(in: "pids.current")
+      version == .v1 ? memory("total_swap") : readNumber(in: "memory.swap.current") ?? 0
+    result.pageFaults = memory(selectByVersion(v1: "total_pgfault", v2: "pgfault"))
+    result.majorPageFaults = memory(selectByVersion(v1: "total_pgmajfault", v2: "pgmajfault"))
+    result.quotaMicroseconds = readNumber(in: version.quotaFile)
+    result.threads = readNumber(in: "pids.current")
     result.disks = disks
     return result
   }
 
   private var disks: [DiskCounters] {
-    func text(_ file: String) -> String {
-      directories.map { "\($0)/\(file)" }.first(where: Files.exists).map(Files.kernelText) ?? ""
+    func readCgroupFile(_ file: String) -> String {
+      directories.map { "\($0)/\(file)" }.first(where: Files.exists).map(Files.readKernelFile) ?? ""
     }
     switch version {
     case .v1:
-      return DiskCounters.all(
-        operations: text("blkio.throttle.io_serviced"),
-        bytes: text("blkio.throttle.io_service_bytes"))
-    case .v2: return DiskCounters.all(inIOStat: text("io.stat"))
+      return DiskCounters.parseCgroupV1(
+        operations: readCgroupFile("blkio.throttle.io_serviced"),
+        bytes: readCgroupFile("blkio.throttle.io_service_bytes"))
+    case .v2: return DiskCounters.parseCgroupV2(inIOStat: readCgroupFile("io.stat"))
     }
   }
 
   private var cpuTime: Duration? {
     switch version {
-    case .v1: number(in: "cpuacct.usage").map(Duration.nanoseconds)
+    case .v1: readNumber(in: "cpuacct.usage").map(Duration.nanoseconds)
     case .v2: .microseconds(statValue("usage_usec", in: "cpu.stat"))
     }
   }
 
   private var memoryBytes: Int64? {
-    number(in: select(v1: "memory.usage_in_bytes", v2: "memory.current"))
+    readNumber(in: selectByVersion(v1: "memory.usage_in_bytes", v2: "memory.current"))
   }
 
-  private func select(v1: String, v2: String) -> String { version == .v1 ? v1 : v2 }
+  private func selectByVersion(v1: String, v2: String) -> String { version == .v1 ? v1 : v2 }
 }

@@ -27,27 +27,27 @@ struct Cgroup: Sendable {
   // MARK: - Limits
 
   /// Whether the group has a controller's file, such as `memory.max`.
-  func has(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
+  func hasControllerFile(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
 
   var values: CgroupValues {
-    CgroupValues(quota: text(of: version.quotaFile), memory: text(of: version.memoryFile))
+    CgroupValues(quota: readText(of: version.quotaFile), memory: readText(of: version.memoryFile))
   }
 
-  func write(_ setting: CgroupValues.Setting) throws(Errno) {
+  func write(_ setting: CgroupValues.FileSetting) throws(Errno) {
     guard let path = path(of: setting.file) else { throw .notFound }
     try Files.open(path, .write).write(Bytes(setting.text))
   }
 
   /// Sets the limits. Throws if the memory limit is below the current usage.
-  func set(_ desired: CgroupValues) throws(HostFailure) {
+  func setLimits(_ desired: CgroupValues) throws(HostFailure) {
     let old = values.memoryBytes
     let limit = desired.memoryBytes ?? .max
     let tooLow = HostFailure(
       "cannot decrease the memory limit to \(limit) bytes: current usage is higher")
     // cgroup v2 would free memory by killing processes, whereas v1 returns EBUSY.
     if version == .v2, limit < old ?? .max, unreclaimableBytes >= limit { throw tooLow }
-    for setting in desired.settings(
-      version, hasSwapAccounting: has(version.swapFile), oldMemoryBytes: old)
+    for setting in desired.orderedSettings(
+      version, hasSwapAccounting: hasControllerFile(version.swapFile), oldMemoryBytes: old)
     {
       do throws(Errno) {
         try write(setting)
@@ -63,7 +63,7 @@ struct Cgroup: Sendable {
 
   /// The memory that the kernel cannot reclaim by dropping the page cache. cgroup v2 only.
   private var unreclaimableBytes: Int64 {
-    let all = number(in: "memory.current") ?? 0
+    let all = readNumber(in: "memory.current") ?? 0
     return all - statValue("active_file", in: "memory.stat")
       - statValue("inactive_file", in: "memory.stat")
   }
@@ -71,7 +71,7 @@ struct Cgroup: Sendable {
   // MARK: - Members
 
   var threads: [Int32] {
-    controllerDirectories["cpu"].map { Self.numbers(in: "\($0)/\(version.threadsFile)") } ?? []
+    controllerDirectories["cpu"].map { Self.readPIDs(in: "\($0)/\(version.threadsFile)") } ?? []
   }
 
   func hasChildGroups() throws(Errno) -> Bool {
@@ -84,12 +84,12 @@ struct Cgroup: Sendable {
   func remove() throws(Errno) {
     // A removed v1 cgroup lingers for a while, during which its parent's quota cannot be set below
     // its own.
-    if version == .v1, has(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
+    if version == .v1, hasControllerFile(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
     let deadline = Machine.now() + Self.killTimeout
-    for directory in directories { try Self.remove(directory, by: deadline) }
+    for directory in directories { try Self.removeCgroupDirectory(directory, by: deadline) }
   }
 
-  private static func remove(_ directory: String, by deadline: Instant) throws(Errno) {
+  private static func removeCgroupDirectory(_ directory: String, by deadline: Instant) throws(Errno) {
     while Files.exists(directory) {
       do throws(Errno) {
         return try Files.removeDirectory(directory)
@@ -99,7 +99,7 @@ struct Cgroup: Sendable {
       }
       for name in try Files.list(directory) where Files.exists("\(directory)/\(name)/cgroup.procs")
       {
-        try remove("\(directory)/\(name)", by: deadline)
+        try removeCgroupDirectory("\(directory)/\(name)", by: deadline)
       }
       try killMembers(of: directory)
     }
@@ -107,7 +107,7 @@ struct Cgroup: Sendable {
 
   /// Kills all member processes, and waits briefly for the last one to exit.
   private static func killMembers(of directory: String) throws(Errno) {
-    let members = numbers(in: directory + "/cgroup.procs")
+    let members = readPIDs(in: directory + "/cgroup.procs")
     for pid in members {
       do throws(Errno) {
         let handle = try ProcessDescriptor(pid: pid)
@@ -126,7 +126,7 @@ struct Cgroup: Sendable {
   }
 
   private static func isMember(_ pid: Int32, of directory: String) -> Bool {
-    Files.kernelText("/proc/\(pid)/cgroup").split(byte: "\n").contains { line in
+    Files.readKernelFile("/proc/\(pid)/cgroup").split(byte: "\n").contains { line in
       let group = line.drop { $0 != "/" }
       return group.hasPrefix(ParentCgroup.path) && directory.hasSuffix(group)
     }
@@ -138,16 +138,16 @@ struct Cgroup: Sendable {
     controllerDirectories[String(file.prefix { $0 != "." })].map { "\($0)/\(file)" }
   }
 
-  private func text(of file: String) -> String { path(of: file).map(Files.kernelText) ?? "" }
+  private func readText(of file: String) -> String { path(of: file).map(Files.readKernelFile) ?? "" }
 
-  func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
+  func readNumber(in file: String) -> Int64? { Int64(readText(of: file).prefix { $0.isNumber }) }
 
   /// Returns the number in the line `name number`, or 0 if there is no such line.
-  func statValue(_ name: String, in file: String) -> Int64 { statValues(in: file)(name) }
+  func statValue(_ name: String, in file: String) -> Int64 { readStatLookup(in: file)(name) }
 
   /// Reads a file of `name number` lines once, and returns a lookup function.
-  func statValues(in file: String) -> (_ name: String) -> Int64 {
-    let lines = text(of: file).utf8.split(separator: UInt8(ascii: "\n"))
+  func readStatLookup(in file: String) -> (_ name: String) -> Int64 {
+    let lines = readText(of: file).utf8.split(separator: UInt8(ascii: "\n"))
     return { name in
       let prefix = "\(name) ".utf8
       let line = lines.first { $0.starts(with: prefix) }
@@ -156,15 +156,15 @@ struct Cgroup: Sendable {
   }
 
   /// Reads a list of PIDs. Omits processes of other PID namespaces, which are listed as 0.
-  private static func numbers(in path: String) -> [Int32] {
-    Files.kernelText(path).split(byte: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
+  private static func readPIDs(in path: String) -> [Int32] {
+    Files.readKernelFile(path).split(byte: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
   }
 }
 
 extension Files {
   /// Reads a file in /proc or /sys. Returns an empty string if the kernel lacks the feature, or if
   /// the process or cgroup no longer exists.
-  static func kernelText(_ path: String) -> String {
+  static func readKernelFile(_ path: String) -> String {
     (try? read(path).text) ?? ""
   }
 }

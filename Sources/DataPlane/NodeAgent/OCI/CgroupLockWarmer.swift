@@ -7,7 +7,7 @@ import Linux
 /// After an idle period, the first move of a process between cgroups waits for an RCU grace period
 /// (8 to 20 ms), but moves that follow soon do not. So the agent performs no-op moves while it
 /// prepares a pod, and runc's move is not the first.
-final class CgroupLockWarmer: Sendable {
+final class CgroupMigrationWarmUp: Sendable {
   private let worker: WorkerPool
   /// The time at which the moves stop, or nil if none are running.
   private let deadline = Guarded<Instant?>(nil)
@@ -21,8 +21,8 @@ final class CgroupLockWarmer: Sendable {
   }
 
   /// Starts or extends the no-op moves for as long as runc may need to reach its own move.
-  func warm() {
-    let isMoving = deadline.with { deadline in
+  func startOrExtendNoOpMoves() {
+    let isMoving = deadline.withLock { deadline in
       defer { deadline = Machine.now() + Self.warmDuration }
       return deadline != nil
     }
@@ -33,19 +33,19 @@ final class CgroupLockWarmer: Sendable {
     do throws(Errno) {
       var epoll = try Epoll()
       var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-      let file = try Self.ownProcessFile()
+      let file = try Self.ownCgroupProcsPath()
       repeat {
         try Files.open(file, .write).write("0")
         try epoll.wait(milliseconds: Self.pauseMilliseconds, into: &events)
       } while !shouldStop()
     } catch {
       // The container then just starts without this optimization.
-      deadline.with { $0 = nil }
+      deadline.withLock { $0 = nil }
     }
   }
 
   private func shouldStop() -> Bool {
-    deadline.with { deadline in
+    deadline.withLock { deadline in
       if let due = deadline, due <= Machine.now() { deadline = nil }
       return deadline == nil
     }
@@ -53,7 +53,7 @@ final class CgroupLockWarmer: Sendable {
 
   /// Looked up for each series of moves, because an administrator may have moved the agent to
   /// another cgroup.
-  private static func ownProcessFile() throws(Errno) -> String {
+  private static func ownCgroupProcsPath() throws(Errno) -> String {
     let lines = try Files.read("/proc/self/cgroup").text.utf8.split(separator: UInt8(ascii: "\n"))
     guard let mount = try ParentCgroup.discover().hierarchy.unifiedMount,
       let line = lines.last, line.starts(with: "0::".utf8)

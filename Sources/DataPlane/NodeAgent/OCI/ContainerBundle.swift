@@ -37,60 +37,60 @@ struct ContainerBundle: Sendable {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
     try remove()
     let cgroups = try ContainerCgroups(directory)
-    let host = try trying(to: "list the host's devices") { () throws(Errno) in
-      try ContainerHost.read(podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
+    let host = try withHostFailure(to: "list the host's devices") { () throws(Errno) in
+      try ContainerHostProperties.read(podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
     }
-    let root = ContainerRoot(path: try prepareRootPath(for: sandbox.users), bundle: path)
-    let layers = PersistentLayers(node: NodeDirectory(containing: directory))
-    let persistentLayer = try layers.claim(oci.options, container: container, of: directory)
-    if let persistentLayer { try SmallFile.write(Bytes(persistentLayer), at: path + "/layer") }
+    let root = ContainerRootFileSystem(path: try prepareRootPath(for: sandbox.users), bundle: path)
+    let layers = PersistentWritableLayers(node: NodeDirectory(containing: directory))
+    let persistentLayer = try layers.claimLayer(oci.options, container: container, of: directory)
+    if let persistentLayer { try SmallStateFile.write(Bytes(persistentLayer), at: path + "/layer") }
     try root.mount(layers: oci.image.layers, users: sandbox.users, persistentLayer: persistentLayer)
-    var plan = BundlePlan(spec, in: sandbox, on: host)
+    var plan = OCIBundlePlan(spec, in: sandbox, on: host)
     plan.qosClass = qosClass
     plan.processNamespace = processNamespace
-    plan.seccomp = try profile(for: oci.security)
+    plan.seccomp = try seccompProfile(for: oci.security)
     plan.accounts = ImageAccounts(
-      passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
+      passwd: try root.readText(of: "/etc/passwd"), group: try root.readText(of: "/etc/group"))
     plan.volumes = mounts
     plan.devices = try
       (oci.edits.deviceNodes + VolumeDirectories(directory).deviceNodes(oci.blockDevices))
-      .map(ContainerHost.Device.all).flatMap(\.self)
+      .map(ContainerHostProperties.Device.findDevices).flatMap(\.self)
     plan.imageMounts = try root.createVolumes(plan.imageVolumes, users: sandbox.users)
-    let process = try plan.process()
-    let configuration = plan.configuration(
-      process, root: root.path, cgroup: cgroups.path(container: container))
-    try trying(to: "write the OCI bundle \(path)") { () throws(Errno) in
-      try write("process", process.encoded)
-      try write("config.json", Bytes(configuration.text()))
+    let process = try plan.makeContainerProcess()
+    let configuration = plan.makeConfigJSON(
+      process, root: root.path, cgroup: cgroups.cgroupPath(container: container))
+    try withHostFailure(to: "write the OCI bundle \(path)") { () throws(Errno) in
+      try writeFile("process", process.encoded)
+      try writeFile("config.json", Bytes(configuration.text()))
     }
   }
 
   /// Returns the document for `runc exec --process`.
-  func process(_ arguments: [String], isTerminal: Bool) throws(HostFailure) -> JSONValue {
-    let exec = ContainerControl.Exec(arguments)
-    var process = try process()
-    try process.apply(exec, accounts: exec.user == nil ? ImageAccounts() : currentAccounts())
-    return process.json(exec.command, isTerminal: isTerminal)
+  func execProcessJSON(_ arguments: [String], isTerminal: Bool) throws(HostFailure) -> JSONValue {
+    let exec = ContainerControl.ExecOptions(arguments)
+    var process = try readProcessSettings()
+    try process.apply(exec, accounts: exec.user == nil ? ImageAccounts() : readCurrentAccounts())
+    return process.ociProcessJSON(exec.command, isTerminal: isTerminal)
   }
 
   /// Reads the accounts again, because many images create or renumber their user when they start.
-  private func currentAccounts() throws(HostFailure) -> ImageAccounts {
+  private func readCurrentAccounts() throws(HostFailure) -> ImageAccounts {
     guard
       let rootPath = (try? JSONValue(parsing: Files.read(path + "/config.json")))?["root"]?["path"]?
         .string
     else {
       throw HostFailure("cannot read the OCI bundle \(path)")
     }
-    let root = ContainerRoot(path: rootPath, bundle: path)
+    let root = ContainerRootFileSystem(path: rootPath, bundle: path)
     return ImageAccounts(
-      passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
+      passwd: try root.readText(of: "/etc/passwd"), group: try root.readText(of: "/etc/group"))
   }
 
-  func process() throws(HostFailure) -> ContainerProcess {
+  func readProcessSettings() throws(HostFailure) -> ContainerProcessSettings {
     let file = path + "/process"
-    let bytes = try trying(to: "read \(file)") { () throws(Errno) in try Files.read(file) }
+    let bytes = try withHostFailure(to: "read \(file)") { () throws(Errno) in try Files.read(file) }
     do {
-      return try ContainerProcess(decoding: bytes)
+      return try ContainerProcessSettings(decoding: bytes)
     } catch {
       throw HostFailure(PodDirectoryError.contents(path: file, error).message)
     }
@@ -100,8 +100,8 @@ struct ContainerBundle: Sendable {
   var persistentLayerPath: String? { try? Files.read(path + "/layer").text }
 
   func remove() throws(HostFailure) {
-    if let persistentLayerPath { PersistentLayers.markUsed(of: persistentLayerPath) }
-    try trying(to: "remove the OCI bundle \(path)") { () throws(Errno) in
+    if let persistentLayerPath { PersistentWritableLayers.markUsed(of: persistentLayerPath) }
+    try withHostFailure(to: "remove the OCI bundle \(path)") { () throws(Errno) in
       // Unmount the overlay first, because its directories must not change while it is mounted.
       if Files.exists(userNamespaceMountPath) { try Mounts.removeTree(userNamespaceMountPath) }
       try Mounts.detach(path + "/rootfs")
@@ -115,8 +115,8 @@ struct ContainerBundle: Sendable {
   /// container, so that probes can load the same filter. Call it on the thread that reaps children.
   func saveSeccompFilter(of pid: Int32) {
     do {
-      guard try process().hasSeccompFilter else { return }
-      try write("seccomp.new", ContainerEntry.seccompFilter(of: pid))
+      guard try readProcessSettings().hasSeccompFilter else { return }
+      try writeFile("seccomp.new", ContainerExecSpecification.seccompFilter(of: pid))
       try Files.rename(path + "/seccomp.new", to: seccompFilterPath)
     } catch {
       // Not every kernel can export filters. Probes then run through the runtime.
@@ -126,23 +126,23 @@ struct ContainerBundle: Sendable {
 
   var seccompFilterPath: String { path + "/seccomp" }
 
-  private func profile(for security: ContainerSecurity) throws(HostFailure) -> SeccompProfile? {
+  private func seccompProfile(for security: ContainerSecurityContext) throws(HostFailure) -> SeccompProfile? {
     switch security.seccomp {
     case .unconfined: nil
     case .runtimeDefault, .localhost(SeccompProfile.buildsName):
-      try Self.profile(
+      try Self.readSeccompProfile(
         at: Self.defaultProfile, hint: " (on Debian, install golang-github-containers-common)"
       )
       .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      try Self.profile(at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
+      try Self.readSeccompProfile(at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
     }
   }
 
-  private static func profile(at file: String, hint: String = "") throws(HostFailure)
+  private static func readSeccompProfile(at file: String, hint: String = "") throws(HostFailure)
     -> SeccompProfile
   {
-    let bytes = try trying(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
+    let bytes = try withHostFailure(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
       try Files.read(file)
     }
     return try SeccompProfile(bytes, path: file)
@@ -158,7 +158,7 @@ struct ContainerBundle: Sendable {
   }
 
   private func prepareRootPath(for users: Sandbox.UserNamespace?) throws(HostFailure) -> String {
-    try trying(to: "create the OCI bundle \(path)") { () throws(Errno) in
+    try withHostFailure(to: "create the OCI bundle \(path)") { () throws(Errno) in
       // Create the bundle first, because cleanup finds `userNamespaceMountPath` through it.
       try Files.makeDirectories(path)
       // The runtime rejects a root path that contains a symbolic link.
@@ -173,7 +173,7 @@ struct ContainerBundle: Sendable {
     }
   }
 
-  private func write(_ name: String, _ bytes: Bytes) throws(Errno) {
+  private func writeFile(_ name: String, _ bytes: Bytes) throws(Errno) {
     try Files.open("\(path)/\(name)", [.write, .create, .truncate]).write(bytes)
   }
 }

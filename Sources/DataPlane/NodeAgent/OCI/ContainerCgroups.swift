@@ -15,7 +15,7 @@ struct ContainerCgroups: Sendable {
   private let directory: PodDirectory
 
   init(_ directory: PodDirectory) throws(HostFailure) {
-    self.init(directory, in: try trying(to: "find the cgroup hierarchy", ParentCgroup.discover))
+    self.init(directory, in: try withHostFailure(to: "find the cgroup hierarchy", ParentCgroup.discover))
   }
 
   init(_ directory: PodDirectory, in parent: ParentCgroup) {
@@ -24,16 +24,16 @@ struct ContainerCgroups: Sendable {
     name = "pod-" + directory.hostWideName
   }
 
-  var pod: Cgroup { parent.group(name) }
+  var pod: Cgroup { parent.descendantCgroup(name) }
 
-  func group(container: String) -> Cgroup { parent.group(name(of: container)) }
+  func cgroup(container: String) -> Cgroup { parent.descendantCgroup(cgroupName(of: container)) }
 
   /// Returns the container's cgroup path, as used in config.json.
-  func path(container: String) -> String { "\(ParentCgroup.path)/\(name(of: container))" }
+  func cgroupPath(container: String) -> String { "\(ParentCgroup.path)/\(cgroupName(of: container))" }
 
   /// Creates the pod's cgroup. While containers run in it, its limits are only raised. `resize`
   /// lowers them, after lowering those of the containers.
-  func ensure(_ resources: PodResources) throws(HostFailure) {
+  func ensurePodCgroup(_ resources: PodResources) throws(HostFailure) {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
       // Nothing can start with less, and the kernel's error would not point to the usual cause, a
       // missing unit.
@@ -41,25 +41,25 @@ struct ContainerCgroups: Sendable {
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
-    let (missing, isInUse) = try trying(to: "create the cgroup \(ParentCgroup.path)/\(name)") {
+    let (missing, isInUse) = try withHostFailure(to: "create the cgroup \(ParentCgroup.path)/\(name)") {
       () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups())
     }
     if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
     let values = CgroupValues(resources.total)
-    try pod.set(isInUse ? values.widened(to: pod.values) : values)
+    try pod.setLimits(isInUse ? values.withLimitsRaised(to: pod.values) : values)
   }
 
   /// Limits the processes and threads of the whole pod, if the host has the `pids` controller. The
   /// node agent does not start without that controller if the user has set a limit.
   func limitPIDs(to limit: Int64?) throws(HostFailure) {
-    let (pod, setting) = (pod, CgroupValues.Setting.pidLimit(limit))
-    guard pod.has(setting.file) else { return }
-    try trying(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting) }
+    let (pod, setting) = (pod, CgroupValues.FileSetting.pidLimit(limit))
+    guard pod.hasControllerFile(setting.file) else { return }
+    try withHostFailure(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting) }
   }
 
   /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
   func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
-    try HugePagePools.limit(group: path(container: container), to: limits, in: parent.hierarchy)
+    try HugePagePools.createLimitedCgroup(group: cgroupPath(container: container), to: limits, in: parent.hierarchy)
   }
 
   /// Updates the cgroups of the pod and its running containers, so that a container's limit never
@@ -67,33 +67,33 @@ struct ContainerCgroups: Sendable {
   func resize(
     pod resources: PodResources, containers: [String: ContainerResources]
   ) throws(HostFailure) {
-    try ensure(resources)
+    try ensurePodCgroup(resources)
     for (name, resources) in containers.sorted(by: { $0.key < $1.key }) {
-      try group(container: name).set(CgroupValues(resources))
+      try cgroup(container: name).setLimits(CgroupValues(resources))
     }
-    try pod.set(CgroupValues(resources.total))
+    try pod.setLimits(CgroupValues(resources.total))
   }
 
   /// Call this before the container's cgroup is removed.
-  func wasOutOfMemory(container: String) -> Bool {
-    group(container: container).outOfMemoryKills > 0
+  func wasOOMKilled(container: String) -> Bool {
+    cgroup(container: container).outOfMemoryKills > 0
   }
 
   /// Kills the remaining processes of a container, and removes its cgroup.
   func remove(container: String) throws(HostFailure) {
-    try trying(
-      to: "remove the cgroup \(path(container: container))",
-      group(container: container).remove)
+    try withHostFailure(
+      to: "remove the cgroup \(cgroupPath(container: container))",
+      cgroup(container: container).remove)
   }
 
   func removeAll() throws(HostFailure) {
-    try trying(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
+    try withHostFailure(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
     parent.removeIfEmpty()
   }
 
   /// Without a prefix, a container named `tasks` would collide with the kernel's file of that name.
-  private func name(of container: String) -> String {
-    let id = AttemptDirectory(pod: directory, container: container).runtime?.id
+  private func cgroupName(of container: String) -> String {
+    let id = ContainerAttemptDirectory(pod: directory, container: container).runtime?.id
     return "\(name)/container-\(container)" + (id.map { "-" + $0 } ?? "")
   }
 }

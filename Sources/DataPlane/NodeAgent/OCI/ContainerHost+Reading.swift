@@ -2,22 +2,22 @@ import Base
 import Linux
 import NodeAgentCore
 
-extension ContainerHost {
+extension ContainerHostProperties {
   /// The entries of /dev that are private to each container.
   private static let privateEntries: Set<String> = [
     "/dev/console", "/dev/mqueue", "/dev/ptmx", "/dev/pts", "/dev/shm",
   ]
 
   /// Reads the host information from /proc and /sys, as seen by the calling process.
-  static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHost {
+  static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHostProperties {
     let kibibytes = Int64(firstField(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
-    var host = ContainerHost(architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
+    var host = ContainerHostProperties(architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
     host.capabilities = ownCapabilities
     host.ownOOMScore = Int(firstField(after: "", in: "/proc/self/oom_score_adj")) ?? 0
     host.cgroups = podGroup.version
-    host.hasSwapAccounting = podGroup.has(podGroup.version.swapFile)
+    host.hasSwapAccounting = podGroup.hasControllerFile(podGroup.version.swapFile)
     host.modules = ownModules
-    if withDevices { host.devices = try devices(in: "/dev") }
+    if withDevices { host.devices = try findDevices(in: "/dev") }
     return host
   }
 
@@ -38,12 +38,12 @@ extension ContainerHost {
 
   /// Returns the first field after `name` in the first line that starts with it.
   private static func firstField(after name: String, in path: String) -> Substring {
-    let lines = Files.kernelText(path).utf8.split(separator: UInt8(ascii: "\n"))
+    let lines = Files.readKernelFile(path).utf8.split(separator: UInt8(ascii: "\n"))
     guard let line = lines.first(where: { $0.starts(with: name.utf8) }) else { return "" }
     return Substring(line).dropFirst(name.count).split(whereSeparator: \.isWhitespace).first ?? ""
   }
 
-  fileprivate static func devices(in directory: String) throws(Errno) -> [Device] {
+  fileprivate static func findDevices(in directory: String) throws(Errno) -> [Device] {
     var found: [Device] = []
     for path in try Files.list(directory).map({ "\(directory)/\($0)" })
     where !privateEntries.contains(path) {
@@ -53,21 +53,21 @@ extension ContainerHost {
             path: path, isBlock: node.isBlock, number: (node.major, node.minor), mode: node.mode,
             owner: (node.user, node.group)))
       } else if try Files.status(path, followLinks: false).kind == .directory {
-        found += try devices(in: path)
+        found += try findDevices(in: path)
       }
     }
     return found
   }
 }
 
-extension ContainerHost.Device {
+extension ContainerHostProperties.Device {
   /// Returns the device, or all devices below a directory such as /dev/dri.
-  static func all(_ request: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
+  static func findDevices(_ request: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
     guard (try? Files.status(request.hostPath))?.kind == .directory else {
       return [try Self(request)]
     }
-    let found = try trying(to: "list \(request.hostPath)") { () throws(Errno) in
-      try ContainerHost.devices(in: request.hostPath)
+    let found = try withHostFailure(to: "list \(request.hostPath)") { () throws(Errno) in
+      try ContainerHostProperties.findDevices(in: request.hostPath)
     }
     return try found.map { device throws(HostFailure) in
       let path = request.path + device.path.dropFirst(request.hostPath.count)
@@ -76,8 +76,8 @@ extension ContainerHost.Device {
   }
 
   init(_ request: ContainerEdits.DeviceNode) throws(HostFailure) {
-    let path = try trying(to: "find the device \(request.hostPath)") { () throws(Errno) in
-      let file = try Files.locate(
+    let path = try withHostFailure(to: "find the device \(request.hostPath)") { () throws(Errno) in
+      let file = try Files.resolvePath(
         request.hostPath, in: Files.open("/", [.read, .directory]), .asRoot)
       defer { extendLifetime(file) }
       return try Files.linkTarget(file.procPath)

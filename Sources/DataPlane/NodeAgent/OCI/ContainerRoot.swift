@@ -4,7 +4,7 @@ import NodeAgentCore
 
 /// A container's root file system: an overlay of the image's layers with a writable upper
 /// directory. The image is untrusted, so paths in it are never resolved outside of it.
-struct ContainerRoot {
+struct ContainerRootFileSystem {
   /// The mount point of the overlay.
   let path: String
   /// The directory for `upper`, `work` and the other files of the overlay.
@@ -31,12 +31,12 @@ struct ContainerRoot {
           + "rebuild the image with fewer layers")
     }
     if let users {
-      lower = try trying(to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)")
+      lower = try withHostFailure(to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)")
       {
-        () throws(Errno) in try idMap(lower, into: users)
+        () throws(Errno) in try createIDMappedMounts(lower, into: users)
       }
     }
-    try trying(to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)") {
+    try withHostFailure(to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)") {
       () throws(Errno) in
       let (upper, work) = (
         (persistentLayer ?? bundle) + "/upper", (persistentLayer ?? bundle) + "/work"
@@ -45,7 +45,7 @@ struct ContainerRoot {
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
       // An image without layers uses the empty mount point as its lower directory.
-      try Self.withShortNames(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
+      try Self.withDescriptorPaths(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
         // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
         let durability = persistentLayer == nil ? "volatile," : ""
@@ -60,9 +60,9 @@ struct ContainerRoot {
   }
 
   /// Returns the contents of a file in the image, or an empty string if it does not exist.
-  func text(of file: String) throws(HostFailure) -> String {
-    let text: String? = try trying(to: "read the image's \(file)") { () throws(Errno) in
-      guard let found = try locate(file) else { return "" }
+  func readText(of file: String) throws(HostFailure) -> String {
+    let text: String? = try withHostFailure(to: "read the image's \(file)") { () throws(Errno) in
+      guard let found = try locateFile(file) else { return "" }
       // Opening a FIFO would block, and opening a device file would access the host's device.
       let status = try found.status()
       guard status.kind == .file, status.size <= Self.textBytesMax else { return nil }
@@ -88,8 +88,8 @@ struct ContainerRoot {
     for target in targets {
       let source = "\(bundle)/volumes/\(mounts.count)"
       var original: String?
-      let isMountable = try trying(to: "create the image's volume \(target)") { () throws(Errno) in
-        if let found = try locate(target) {
+      let isMountable = try withHostFailure(to: "create the image's volume \(target)") { () throws(Errno) in
+        if let found = try locateFile(target) {
           original = try Files.linkTarget(found.procPath)
           let status = try found.status()
           guard status.kind == .directory, original != path else { return false }
@@ -102,19 +102,19 @@ struct ContainerRoot {
         return true
       }
       guard isMountable else { continue }
-      if let original { try Self.copy(original, to: source) }
+      if let original { try Self.copyDirectory(original, to: source) }
       mounts.append(BindMount(source: source, target: target))
     }
     return mounts
   }
 
   /// Copies a directory with its owners, modes and attributes, without following symbolic links.
-  private static func copy(_ source: String, to target: String) throws(HostFailure) {
-    guard let program = Process.find("cp", path: SubprocessRun.searchPath) else {
+  private static func copyDirectory(_ source: String, to target: String) throws(HostFailure) {
+    guard let program = Process.findExecutable("cp", path: SubprocessResult.searchPath) else {
       throw HostFailure(
         "the cp program is not installed on the node: install the coreutils package")
     }
-    let run = try SubprocessRun(
+    let run = try SubprocessResult(
       ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
       timeout: copyTimeout)
     guard run.hasSucceeded else {
@@ -123,9 +123,9 @@ struct ContainerRoot {
     }
   }
 
-  private func locate(_ file: String) throws(Errno) -> FileDescriptor? {
+  private func locateFile(_ file: String) throws(Errno) -> FileDescriptor? {
     do throws(Errno) {
-      return try Files.locate(file, in: Files.open(path, [.read, .directory]), .asRoot)
+      return try Files.resolvePath(file, in: Files.open(path, [.read, .directory]), .asRoot)
     } catch {
       guard error == .notFound || error == .notDirectory else { throw error }
       return nil
@@ -134,7 +134,7 @@ struct ContainerRoot {
 
   /// Creates idmapped mounts of the layers. An overlay cannot be idmapped itself, but its layers
   /// can.
-  private func idMap(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
+  private func createIDMappedMounts(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
     -> [String]
   {
     let namespace = try Files.open(users.path, .read)
@@ -149,12 +149,12 @@ struct ContainerRoot {
   }
 
   /// Refers to directories by file descriptor paths, which are short and contain no comma or colon.
-  private static func withShortNames(
+  private static func withDescriptorPaths(
     for directories: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
   ) throws(Errno) {
     guard names.count < directories.count else { return try body(names) }
     let next = try Files.open(directories[names.count], [.read, .directory])
-    try withShortNames(for: directories, after: names + [next.procPath], body)
+    try withDescriptorPaths(for: directories, after: names + [next.procPath], body)
     try next.close()
   }
 }

@@ -19,13 +19,13 @@ struct HostProcessCgroups {
   init(hierarchy: CgroupHierarchy) {
     var writable: [String] = []
     var missing: [CgroupHierarchy.DelegationFailure] = []
-    for mount in Set(ParentCgroup.accountingControllers.compactMap(hierarchy.mount(of:))) {
-      guard let undelegated = ParentCgroup(hierarchy, mounts: [mount]).probe() else { continue }
+    for mount in Set(ParentCgroup.accountingControllers.compactMap(hierarchy.mountPoint(of:))) {
+      guard let undelegated = ParentCgroup(hierarchy, mounts: [mount]).probeCgroupCreation() else { continue }
       writable.append(mount)
       missing += undelegated
     }
     func canEnforce(_ controller: String) -> Bool {
-      writable.contains { $0 == hierarchy.mount(of: controller) }
+      writable.contains { $0 == hierarchy.mountPoint(of: controller) }
         && !missing.contains { $0.controller == controller }
     }
     parent = ParentCgroup(hierarchy, mounts: writable)
@@ -46,8 +46,8 @@ struct HostProcessCgroups {
 
   /// Creates the cgroup of a process and sets the enforceable limits. `name` must be unique on the
   /// host.
-  func create(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group {
-    let group = parent.group(name)
+  func createCgroup(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group {
+    let group = parent.descendantCgroup(name)
     _ = try parent.createChild(name)
     var resources = ContainerResources()
     resources.limits.memoryBytes = limitsMemory ? limits.memoryBytes : nil
@@ -60,12 +60,12 @@ struct HostProcessCgroups {
   }
 
   /// Returns a cgroup that an earlier supervisor created.
-  func existing(_ name: String) -> Group { parent.group(name) }
+  func existingCgroup(_ name: String) -> Group { parent.descendantCgroup(name) }
 
   func remove(_ group: Group) throws(Errno) {
     try group.remove()
     parent.removeIfEmpty()
   }
 
-  func outOfMemoryKills(_ group: Group) -> Int { group.outOfMemoryKills }
+  func oomKillCount(_ group: Group) -> Int { group.outOfMemoryKills }
 }

@@ -14,7 +14,7 @@ public struct OCIRuntime: Sendable {
   private static let requiredCapabilities = ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"]
 
   /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
-  private static let searchPath = SubprocessRun.searchPath + ":/usr/local/nvidia/toolkit"
+  private static let searchPath = SubprocessResult.searchPath + ":/usr/local/nvidia/toolkit"
 
   /// Finds the default runtime, or the reason why this host cannot run containers. It changes
   /// nothing on the host. It waits for a child process, so no other thread may reap children
@@ -24,7 +24,7 @@ public struct OCIRuntime: Sendable {
   ) -> Result<OCIRuntime, HostFailure> {
     Result { () throws(HostFailure) in
       try checkHost(nodeDirectory: nodeDirectory)
-      let path = try path(of: handlers.resolved(isInstalled: isInstalled).defaultProgram)
+      let path = try findExecutablePath(of: handlers.resolvingInstalledHandlers(isInstalled: isInstalled).defaultProgram)
       let runtime = OCIRuntime(path: path, version: try version(of: path))
       if runtime.version.hasPrefix(bytes: "crun:") { try checkCgroupsForCrun() }
       return runtime
@@ -32,19 +32,19 @@ public struct OCIRuntime: Sendable {
   }
 
   public static func isInstalled(_ program: String) -> Bool {
-    Process.find(program, path: searchPath) != nil
+    Process.findExecutable(program, path: searchPath) != nil
   }
 
   /// A capability that containers require, and that this process has but process `pid` lacks.
-  public static func capability(missingFrom pid: Int32) -> String? {
-    guard let other = ContainerHost.capabilities(ofProcess: "\(pid)") else { return nil }
+  public static func firstCapability(missingFrom pid: Int32) -> String? {
+    guard let other = ContainerHostProperties.capabilities(ofProcess: "\(pid)") else { return nil }
     return requiredCapabilities.first {
-      ContainerHost.ownCapabilities.has($0) && !other.has($0)
+      ContainerHostProperties.ownCapabilities.containsCapability($0) && !other.containsCapability($0)
     }
   }
 
-  static func path(of program: String) throws(HostFailure) -> String {
-    guard let path = Process.find(program, path: searchPath) else {
+  static func findExecutablePath(of program: String) throws(HostFailure) -> String {
+    guard let path = Process.findExecutable(program, path: searchPath) else {
       let isPackaged = [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(program)
       throw HostFailure(
         "\(program) is not installed"
@@ -60,23 +60,23 @@ public struct OCIRuntime: Sendable {
         "runc does not support paths that contain a comma: "
           + "use a directory other than \(nodeDirectory)")
     }
-    for name in requiredCapabilities where !ContainerHost.ownCapabilities.has(name) {
+    for name in requiredCapabilities where !ContainerHostProperties.ownCapabilities.containsCapability(name) {
       throw HostFailure(
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")
     }
     // Older kernels cannot always distinguish a mount point from a directory, so a recursive
     // removal could descend into a mount.
-    let release = try trying(to: "read the kernel version") { () throws(Errno) in
+    let release = try withHostFailure(to: "read the kernel version") { () throws(Errno) in
       try Files.read("/proc/sys/kernel/osrelease").text.filter { !$0.isNewline }
     }
     let numbers = release.split { !$0.isNumber }.compactMap { Int($0) }
     guard !numbers.lexicographicallyPrecedes([5, 12]) else {
       throw HostFailure("containers require Linux 5.12 or later, but this host runs \(release)")
     }
-    let hierarchy = try trying(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
+    let hierarchy = try withHostFailure(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
     for controller in ["cpu", "memory"] {
-      guard let mount = hierarchy.mount(of: controller),
+      guard let mount = hierarchy.mountPoint(of: controller),
         hierarchy.mode != .v2 || hierarchy.unifiedControllers.contains(controller)
       else {
         throw HostFailure(
@@ -98,8 +98,8 @@ public struct OCIRuntime: Sendable {
     while !Files.exists(directory), directory != Files.directory(of: directory) {
       directory = Files.directory(of: directory)
     }
-    let space = try trying(to: "inspect \(directory)") { () throws(Errno) in
-      try Files.space(directory)
+    let space = try withHostFailure(to: "inspect \(directory)") { () throws(Errno) in
+      try Files.fileSystemSpace(directory)
     }
     guard space.fileSystem != overlayFileSystem else {
       throw HostFailure(
@@ -111,7 +111,7 @@ public struct OCIRuntime: Sendable {
 
   /// crun fails to create any container if both cgroup versions have controllers.
   private static func checkCgroupsForCrun() throws(HostFailure) {
-    let hierarchy = try trying(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
+    let hierarchy = try withHostFailure(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
     guard hierarchy.mode == .hybrid, !hierarchy.unifiedControllers.isEmpty else { return }
     throw HostFailure(
       "crun does not support this host's hybrid cgroups; use runc (on Debian: apt-get install runc)"
@@ -119,7 +119,7 @@ public struct OCIRuntime: Sendable {
   }
 
   private static func version(of path: String) throws(HostFailure) -> String {
-    let text = try trying(to: "run \(path) --version") { () throws(Errno) in
+    let text = try withHostFailure(to: "run \(path) --version") { () throws(Errno) in
       let pipe = try Pipe()
       var specification = ProcessSpecification(path, ["--version"])
       specification.descriptors = [nil, pipe.writer.rawValue, nil]

@@ -7,15 +7,15 @@ public enum OOMScore {
   private static let daemon = -999
 
   /// Protects the calling process and its children, unless it runs in a pod.
-  public static func protectDaemon() {
-    if Files.kernelText("/proc/self/cgroup").contains(bytes: ":\(ParentCgroup.path)/") { return }
+  public static func protectCurrentProcess() {
+    if Files.readKernelFile("/proc/self/cgroup").contains(bytes: ":\(ParentCgroup.path)/") { return }
     // A missing or read-only /proc must not keep a daemon from starting.
     try? set(daemon, of: Machine.processID)
   }
 
   /// The score of a process, or 0 if it has exited.
   static func read(of pid: Int32) -> Int {
-    Int(Files.kernelText("/proc/\(pid)/oom_score_adj").prefix { $0 != "\n" }) ?? 0
+    Int(Files.readKernelFile("/proc/\(pid)/oom_score_adj").prefix { $0 != "\n" }) ?? 0
   }
 
   /// Sets a score. Without CAP_SYS_RESOURCE, lowering it has no effect.
@@ -27,7 +27,7 @@ public enum OOMScore {
 
   /// Starts a process that has this score instead of inheriting the caller's.
   static func spawn(_ specification: ProcessSpecification, score: Int) throws(Errno) -> Process {
-    let gated = try GatedProcess(specification)
+    let gated = try PausedChildProcess(specification)
     try set(score, of: gated.pid)
     return try gated.resume()
   }

@@ -37,10 +37,10 @@ struct ParentCgroup: Sendable {
   }
 
   /// Returns a descendant cgroup, which does not have to exist.
-  func group(_ name: String) -> Cgroup {
+  func descendantCgroup(_ name: String) -> Cgroup {
     var controllerDirectories: [String: String] = [:]
     for controller in Self.accountingControllers {
-      guard let mount = hierarchy.mount(of: controller), mounts.contains(mount) else { continue }
+      guard let mount = hierarchy.mountPoint(of: controller), mounts.contains(mount) else { continue }
       controllerDirectories[controller] = "\(mount)\(Self.path)/\(name)"
     }
     return Cgroup(
@@ -50,21 +50,21 @@ struct ParentCgroup: Sendable {
 
   /// Creates a child cgroup. Returns the v2 controllers that could not be enabled for it.
   func createChild(_ name: String) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
-    try withParent { directory throws(Errno) in try Self.makeDirectory("\(directory)/\(name)") }
+    try withParentDirectories { directory throws(Errno) in try Self.makeDirectory("\(directory)/\(name)") }
   }
 
   /// Applies a setting to the parent cgroup itself, unless it already has that value.
-  func apply(_ setting: CgroupValues.Setting) throws(Errno) {
-    let parent = group(".")
-    guard parent.number(in: setting.file) != Int64(setting.text) else { return }
+  func apply(_ setting: CgroupValues.FileSetting) throws(Errno) {
+    let parent = descendantCgroup(".")
+    guard parent.readNumber(in: setting.file) != Int64(setting.text) else { return }
     try parent.write(setting)
   }
 
   /// Checks whether cgroups can be created here, and cleans up afterwards. Returns nil if they
   /// cannot, and otherwise the v2 controllers that could not be enabled.
-  func probe() -> [CgroupHierarchy.DelegationFailure]? {
+  func probeCgroupCreation() -> [CgroupHierarchy.DelegationFailure]? {
     defer { removeIfEmpty() }
-    return try? withParent { directory throws(Errno) in
+    return try? withParentDirectories { directory throws(Errno) in
       _ = try Files.open(directory + "/cgroup.procs", .write)
     }
   }
@@ -86,7 +86,7 @@ struct ParentCgroup: Sendable {
 
   /// Creates the parent cgroup in each hierarchy and calls `body` with its directory. Retries if
   /// another process removes the empty cgroup concurrently.
-  private func withParent(
+  private func withParentDirectories(
     _ body: (String) throws(Errno) -> Void
   ) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
     var missing: [CgroupHierarchy.DelegationFailure] = []
@@ -95,7 +95,7 @@ struct ParentCgroup: Sendable {
         for directory in mounts.map({ $0 + Self.path }) {
           try Self.makeDirectory(directory)
           try body(directory)
-          if version == .v2 { missing = hierarchy.delegate(Self.controllers, below: directory) }
+          if version == .v2 { missing = hierarchy.delegateControllers(Self.controllers, below: directory) }
         }
         if !missing.contains(where: \.cause.indicatesRemovedCgroup) { return missing }
       } catch {
@@ -118,7 +118,7 @@ struct ParentCgroup: Sendable {
 }
 
 extension CgroupHierarchy {
-  func mount(of controller: String) -> String? {
+  func mountPoint(of controller: String) -> String? {
     mode == .v2 ? unifiedMount : controllerMounts[controller]
   }
 }

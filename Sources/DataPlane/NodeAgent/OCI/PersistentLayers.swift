@@ -11,7 +11,7 @@ import NodeAgentCore
 ///         namespace       the UID of that pod's namespace, unless the layer is older
 ///
 /// The replicas of a Deployment have no index, so each takes a layer that no other one uses.
-struct PersistentLayers: Sendable {
+struct PersistentWritableLayers: Sendable {
   let node: NodeDirectory
 
   static let sweepInterval = Duration.seconds(60)
@@ -21,11 +21,11 @@ struct PersistentLayers: Sendable {
   private var path: String { node.path + "/container-files" }
 
   /// Returns the directory of the container's layer, or nil if the layer is not to be kept.
-  func claim(_ options: ContainerOptions, container: String, of pod: PodDirectory)
+  func claimLayer(_ options: ContainerOptions, container: String, of pod: PodDirectory)
     throws(HostFailure) -> String?
   {
     guard let name = options.layerName else { return nil }
-    try trying(to: "create \(path)") { () throws(Errno) in
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path, mode: 0o700)
     }
     guard let spec = try? pod.readSpec().map({ try JSONValue(parsing: $0.value) }) else {
@@ -33,15 +33,15 @@ struct PersistentLayers: Sendable {
     }
     let namespace = Self.namespaceUID(of: spec)
     return try withDirectoryLock(path) { () throws(HostFailure) in
-      try trying(to: "open the container's files in \(path)/\(name)") { () throws(Errno) in
+      try withHostFailure(to: "open the container's files in \(path)/\(name)") { () throws(Errno) in
         let prefix = "\(path)/\(name)/\(container)_\(options.replica)_"
-        let existing = try layers(named: name).filter { $0.hasPrefix(bytes: prefix) }
+        let existing = try layerPaths(named: name).filter { $0.hasPrefix(bytes: prefix) }
         if let owned = existing.first(where: { Self.owner(of: $0) == pod.uid }) { return owned }
         let free = existing.filter {
-          isFree($0) && Self.namespace(of: $0) ?? namespace == namespace
+          isLayerFree($0) && Self.recordedNamespaceUID(of: $0) ?? namespace == namespace
         }
-        .max { Self.lastUse(of: $0) < Self.lastUse(of: $1) }
-        let layer = free ?? prefix + Hex.digits(Machine.randomWord())
+        .max { Self.lastUsedNanoseconds(of: $0) < Self.lastUsedNanoseconds(of: $1) }
+        let layer = free ?? prefix + Hex.zeroPadded(Machine.randomUInt64())
         try Files.makeDirectories(layer)
         try Self.record(namespace: namespace, in: layer)
         try Files.replace(layer + "/owner", with: Bytes(pod.uid))
@@ -62,9 +62,9 @@ struct PersistentLayers: Sendable {
       ["ephemeral-storage", "inodes"].contains(where: { failure.message.contains(bytes: $0) })
     else { return }
     try withDirectoryLock(path) { () throws(HostFailure) in
-      try trying(to: "remove the files of an evicted pod from \(path)") { () throws(Errno) in
+      try withHostFailure(to: "remove the files of an evicted pod from \(path)") { () throws(Errno) in
         for name in try Files.list(path) where !name.hasPrefix(bytes: ".") {
-          for layer in try layers(named: name) where Self.owner(of: layer) == pod.uid {
+          for layer in try layerPaths(named: name) where Self.owner(of: layer) == pod.uid {
             try Files.removeTree(layer)
           }
         }
@@ -74,16 +74,16 @@ struct PersistentLayers: Sendable {
 
   /// Removes the layers that no pod has referred to for several sweeps. Takes and returns the
   /// number of consecutive sweeps in which each name was unused.
-  func sweep(after previousCounts: [String: Int]) throws -> [String: Int] {
+  func removeUnreferencedLayers(after previousCounts: [String: Int]) throws -> [String: Int] {
     guard Files.exists(path), case var unused = Set(try Files.list(path)), !unused.isEmpty else {
       return [:]
     }
-    for pod in try node.pods() {
+    for pod in try node.listPodDirectories() {
       guard let spec = try pod.readSpec() else { continue }
       let json = try JSONValue(parsing: spec.value)
       for name in ContainerOptions.layerNames(of: json) {
         unused.remove(name)
-        for layer in try layers(named: name) where Self.owner(of: layer) == pod.uid {
+        for layer in try layerPaths(named: name) where Self.owner(of: layer) == pod.uid {
           // On a full disk, the sweep must continue.
           try? Self.record(namespace: Self.namespaceUID(of: json), in: layer)
         }
@@ -96,20 +96,20 @@ struct PersistentLayers: Sendable {
         continue
       }
       // A pod that arrives now must not get a partly removed layer.
-      let removed = "\(path)/.removed-\(Hex.digits(Machine.randomWord()))"
+      let removed = "\(path)/.removed-\(Hex.zeroPadded(Machine.randomUInt64()))"
       try Files.rename("\(path)/\(name)", to: removed)
       try Files.removeTree(removed)
     }
     return counts
   }
 
-  private func layers(named name: String) throws(Errno) -> [String] {
+  private func layerPaths(named name: String) throws(Errno) -> [String] {
     let directory = "\(path)/\(name)"
     return Files.exists(directory) ? try Files.list(directory).map { "\(directory)/\($0)" } : []
   }
 
   /// Whether the last pod will not start a container again. An unreadable state counts as in use.
-  private func isFree(_ layer: String) -> Bool {
+  private func isLayerFree(_ layer: String) -> Bool {
     let pod = PodDirectory("\(node.podsPath)/\(Self.owner(of: layer))")
     do {
       return try pod.readDesiredState()?.isReleased ?? !Files.exists(pod.attemptsPath)
@@ -126,16 +126,16 @@ struct PersistentLayers: Sendable {
     pod["origin"]?["namespaceUID"]?.string ?? ""
   }
 
-  private static func namespace(of layer: String) -> String? {
-    Files.exists(layer + "/namespace") ? Files.kernelText(layer + "/namespace") : nil
+  private static func recordedNamespaceUID(of layer: String) -> String? {
+    Files.exists(layer + "/namespace") ? Files.readKernelFile(layer + "/namespace") : nil
   }
 
   private static func record(namespace uid: String, in layer: String) throws(Errno) {
-    guard !uid.isEmpty, namespace(of: layer) != uid else { return }
+    guard !uid.isEmpty, recordedNamespaceUID(of: layer) != uid else { return }
     try Files.replace(layer + "/namespace", with: Bytes(uid))
   }
 
-  private static func lastUse(of layer: String) -> Int64 {
+  private static func lastUsedNanoseconds(of layer: String) -> Int64 {
     (try? Files.status(layer + "/owner").modifiedNanoseconds) ?? 0
   }
 }

@@ -28,30 +28,30 @@ struct KubeletDirectory: Sendable {
   var isPrivate: Bool { path != KubeletPath.root }
 
   /// Translates a path that a pod or a plugin specified to the path on the host.
-  func onHost(_ name: String) -> String {
-    isPrivate ? KubeletPath.suffix(of: name).map { path + $0 } ?? name : name
+  func translateToHostPath(_ name: String) -> String {
+    isPrivate ? KubeletPath.pathBelowRoot(of: name).map { path + $0 } ?? name : name
   }
 
   func contains(hostPath: String) -> Bool { (hostPath + "/").hasPrefix(bytes: path + "/") }
 
   /// Makes the directory a shared mount, unless it is on one, so that the mounts of a CSI driver's
   /// container reach the host. Call it before mounting anything there, which it would hide.
-  func share() throws(HostFailure) {
+  func makeSharedMount() throws(HostFailure) {
     // The agent and several pod supervisors may do this at the same time.
-    let lock = try trying(to: "lock \(path)") { () throws(Errno) in
+    let lock = try withHostFailure(to: "lock \(path)") { () throws(Errno) in
       let file = try Files.open(path, [.read, .directory])
       try file.lock()
       return file
     }
     defer { extendLifetime(lock) }
     let propagation = BindMount.Propagation.bidirectional
-    guard (try? propagation.require(at: path)) == nil else { return }
+    guard (try? propagation.checkSupported(at: path)) == nil else { return }
     if !Mounts.isMountPoint(path) {
-      try trying(to: "create \(bindMarkerPath)") { () throws(Errno) in
+      try withHostFailure(to: "create \(bindMarkerPath)") { () throws(Errno) in
         try Files.open(bindMarkerPath, [.write, .create]).close()
       }
     }
-    try propagation.enable(at: path)
+    try propagation.makeSharedMountIfNeeded(at: path)
   }
 
   /// This file exists if the directory was bind-mounted onto itself by `share`, not by an
@@ -59,11 +59,11 @@ struct KubeletDirectory: Sendable {
   private var bindMarkerPath: String { path + "/.keelson-bind" }
 
   /// Undoes `share`, unless the directory belongs to another node.
-  func unshare(for node: NodeDirectory) throws(HostFailure) {
+  func undoSharedMount(for node: NodeDirectory) throws(HostFailure) {
     guard Files.exists(bindMarkerPath),
       isPrivate || (try? Files.linkTarget(Self.ownerLink)) == node.resolved.path
     else { return }
-    try trying(to: "unmount \(path)") { () throws(Errno) in
+    try withHostFailure(to: "unmount \(path)") { () throws(Errno) in
       try Mounts.detach(path)
       try Files.remove(bindMarkerPath)
     }
@@ -72,8 +72,8 @@ struct KubeletDirectory: Sendable {
   /// Removes a former mount point and the directories that it leaves empty. It never removes a
   /// volume's files, and throws if something is still mounted there.
   func removeMountPoint(_ name: String) throws(HostFailure) {
-    let target = onHost(name)
-    try trying(to: "remove the mount point \(target)") { () throws(Errno) in
+    let target = translateToHostPath(name)
+    try withHostFailure(to: "remove the mount point \(target)") { () throws(Errno) in
       do throws(Errno) {
         try Files.removeDirectory(target)
       } catch .notDirectory {
@@ -107,7 +107,7 @@ struct KubeletDirectory: Sendable {
 
   private static func isHostDirectoryUsable(by node: NodeDirectory) throws(Errno) -> Bool {
     do throws(Errno) {
-      return try claim(for: node)
+      return try claimHostDirectory(for: node)
     } catch .noSpace, .quotaExceeded {
       // The choice is permanent, so it must not depend on a full disk.
       throw .noSpace
@@ -118,7 +118,7 @@ struct KubeletDirectory: Sendable {
 
   /// Tries to claim the real directory for the node, and returns whether the node owns it. The
   /// claim of a deleted node is taken over.
-  private static func claim(for node: NodeDirectory) throws(Errno) -> Bool {
+  private static func claimHostDirectory(for node: NodeDirectory) throws(Errno) -> Bool {
     try PodLogFiles.makePublicDirectory(KubeletPath.root)
     let lock = try Files.open(KubeletPath.root, [.read, .directory])
     defer { extendLifetime(lock) }
@@ -126,7 +126,7 @@ struct KubeletDirectory: Sendable {
     if Files.exists(ownerLink) { return try Files.linkTarget(ownerLink) == node.path }
     guard !isUsedByKubelet else { return false }
     try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(ownerLink) }
-    try Files.makeLink(ownerLink, to: node.path)
+    try Files.makeSymbolicLink(ownerLink, to: node.path)
     try lock.sync()
     return true
   }

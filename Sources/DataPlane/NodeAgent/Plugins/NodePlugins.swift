@@ -11,15 +11,15 @@ final class NodePlugins {
   var onChange: () -> Void = {} {
     didSet { (registry.onChange, watches.onChange) = (onChange, onChange) }
   }
-  let volumes: ExternalVolumes
+  let volumes: ExternalVolumeMounter
   let claims: ClaimPreparer
   /// Each operation may wait for minutes, so there are enough threads for all pods of a node.
   let workers: WorkerPool
   private let devices: DevicePlugins
-  private let watches: DeviceWatches
+  private let watches: DevicePluginWatches
   private let allocator: DeviceAllocator
   private let registry: PluginRegistry
-  private let registration: DeviceRegistration
+  private let registration: DevicePluginRegistrationServer
   private let loop: EventLoop
 
   init(_ node: NodeDirectory, apiServer: APIServerClient, loop: EventLoop, logger: Logger)
@@ -30,18 +30,18 @@ final class NodePlugins {
       try KubeletDirectory.create(for: node, logger: logger), PluginClient(loop: loop)
     )
     workers = try WorkerPool(threads: 256)
-    watches = DeviceWatches(client: client, logger: logger)
+    watches = DevicePluginWatches(client: client, logger: logger)
     devices = try DevicePlugins(node, client: client, watches: LoopBound(watches, on: loop))
     allocator = DeviceAllocator(node, kubelet: kubelet, plugins: devices, client: client)
     registry = PluginRegistry(
       kubelet, client: client, devices: devices, workers: workers, logger: logger)
-    let services = CSIServices(
+    let services = BlockingCSIAccess(
       client: client, registry: LoopBound(registry, on: loop),
       apiServer: LoopBound(apiServer, on: loop))
-    volumes = ExternalVolumes(node, kubelet: kubelet, services: services)
+    volumes = ExternalVolumeMounter(node, kubelet: kubelet, services: services)
     claims = ClaimPreparer(node, client: client, registry: LoopBound(registry, on: loop))
     registry.onDriverRemoved = { apiServer.deleteResourceSlices(of: $0) }
-    registration = try DeviceRegistration(
+    registration = try DevicePluginRegistrationServer(
       kubelet, plugins: devices, workers: workers, loop: loop, logger: logger)
     try registry.start()
   }
@@ -53,19 +53,19 @@ final class NodePlugins {
   }
 
   /// Adds the drivers and the devices to the node's report.
-  func describe(in report: inout NodeReport) {
+  func addDriversAndDevices(in report: inout NodeReport) {
     report.csiDrivers = registry.csiDrivers?.values.sorted { $0.name < $1.name }
-    for resource in devices.resources { report.devices[resource] = watches.count(of: resource) }
+    for resource in devices.resources { report.devices[resource] = watches.deviceCount(of: resource) }
   }
 
   func mount(_ request: MountRequest, completion: @escaping (HostFailure?) -> Void) {
-    run({ [volumes] () throws(HostFailure) in try volumes.mount(request) }) { result in
+    runOnWorker({ [volumes] () throws(HostFailure) in try volumes.mount(request) }) { result in
       if case .failure(let failure) = result { completion(failure) } else { completion(nil) }
     }
   }
 
-  func measure(_ request: MountRequest, completion: @escaping (VolumeStats?) -> Void) {
-    loop.offload(to: workers, { [volumes] in volumes.measure(request) }, completion: completion)
+  func measureVolume(_ request: MountRequest, completion: @escaping (VolumeStats?) -> Void) {
+    loop.offload(to: workers, { [volumes] in volumes.measureVolume(request) }, completion: completion)
   }
 
   func execute(
@@ -85,12 +85,12 @@ final class NodePlugins {
     let work: @Sendable () throws(HostFailure) -> ContainerEdits = {
       [allocator, claims] () throws(HostFailure) in
       try allocator.allocate(
-        request, cdiDevices: claims.prepare(request.claims.get(), for: pod), for: pod)
+        request, cdiDevices: claims.prepareClaims(request.claims.get(), for: pod), for: pod)
     }
-    run(work, then: completion)
+    runOnWorker(work, then: completion)
   }
 
-  private func run<Value: Sendable>(
+  private func runOnWorker<Value: Sendable>(
     _ work: @escaping @Sendable () throws(HostFailure) -> Value,
     then completion: @escaping (Result<Value, HostFailure>) -> Void
   ) {

@@ -12,7 +12,7 @@ struct PluginClient: Sendable {
   let loop: EventLoop
 
   /// Returns a client for a plugin's socket. Use it only on the loop's thread.
-  func connection(to socket: String) -> GRPCClient {
+  func grpcClient(to socket: String) -> GRPCClient {
     var endpoint = Endpoint(host: "localhost", port: 80)
     endpoint.socketPath = socket
     var settings = GRPCClientSettings()
@@ -28,9 +28,9 @@ struct PluginClient: Sendable {
   func send(_ call: PluginCall, to socket: String, tolerating tolerated: GRPCStatusCode? = nil)
     throws(HostFailure) -> PluginMessage
   {
-    let result: Result<Bytes, GRPCCallError> = try wait { finish in
-      let client = connection(to: socket)
-      client.unary(Bytes("/" + call.method), call.request.encoded, timeout: call.timeout) {
+    let result: Result<Bytes, GRPCCallError> = try waitSynchronously { finish in
+      let client = grpcClient(to: socket)
+      client.startUnaryCall(Bytes("/" + call.method), call.request.encoded, timeout: call.timeout) {
         result in
         loop.submitLocally { client.close() }
         finish(result)
@@ -46,10 +46,10 @@ struct PluginClient: Sendable {
     }
   }
 
-  func wait<Value: Sendable>(for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void)
+  func waitSynchronously<Value: Sendable>(for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void)
     throws(HostFailure) -> Value
   {
-    try trying(to: "wait for a response") { () throws(Errno) in try loop.wait(for: start) }
+    try withHostFailure(to: "wait for a response") { () throws(Errno) in try loop.wait(for: start) }
   }
 
   private static func describe(_ error: GRPCCallError, socket: String) -> String {

@@ -19,25 +19,25 @@ final class PluginRegistry {
   private var probeTimer: LoopTimer?
   /// The DRA drivers that were registered at the last scan.
   private var knownDrivers: Set<String> = []
-  private var sockets: [Registration: State] = [:]
+  private var sockets: [PluginSocketFile: RegistrationState] = [:]
   /// The sockets that existed at the start and have not been tried yet.
-  private var initialSockets: Set<Registration> = []
+  private var initialSockets: Set<PluginSocketFile> = []
   private var waiters: [() -> Void] = []
 
   /// A socket file. A plugin that restarts creates another one at the same path.
-  private struct Registration: Hashable {
+  private struct PluginSocketFile: Hashable {
     let path: String
     let inode: UInt64
     let modifiedNanoseconds: Int64
   }
 
-  private enum State {
+  private enum RegistrationState {
     case registering(failures: Int)
     case failed(failures: Int, retryAt: Instant)
-    case registered(Plugin)
+    case registered(RegisteredPlugin)
   }
 
-  private enum Plugin {
+  private enum RegisteredPlugin {
     case csi(CSIDriver)
     case dra(DRADriver)
     case device
@@ -58,8 +58,8 @@ final class PluginRegistry {
   }
 
   func start() throws(Errno) {
-    watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scan() }
-    scan()
+    watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scanPluginSockets() }
+    scanPluginSockets()
     initialSockets = Set(sockets.keys)
   }
 
@@ -78,7 +78,7 @@ final class PluginRegistry {
   }
 
   /// The registered plugins, oldest first.
-  private var plugins: [Plugin] {
+  private var plugins: [RegisteredPlugin] {
     sockets.sorted { $0.key.modifiedNanoseconds < $1.key.modifiedNanoseconds }.compactMap {
       if case .registered(let plugin) = $0.value { plugin } else { nil }
     }
@@ -89,20 +89,20 @@ final class PluginRegistry {
   }
 
   /// Finds a DRA driver, after the initial sockets have been tried.
-  func draDriver(named name: String, completion: @escaping (DRADriver?) -> Void) {
+  func findDRADriver(named name: String, completion: @escaping (DRADriver?) -> Void) {
     if initialSockets.isEmpty { return completion(draDrivers[name]) }
     waiters.append { [weak self] in completion(self?.draDrivers[name]) }
   }
 
   /// Finds a CSI driver, after the initial sockets have been tried.
-  func driver(named name: String, completion: @escaping (CSIDriver?) -> Void) {
+  func findCSIDriver(named name: String, completion: @escaping (CSIDriver?) -> Void) {
     if let csiDrivers { return completion(csiDrivers[name]) }
     waiters.append { [weak self] in completion(self?.csiDrivers?[name]) }
   }
 
-  private func scan() {
+  private func scanPluginSockets() {
     guard watch != nil else { return }
-    let found = Set(find(in: kubelet.onHost(KubeletPath.registry), depth: 0))
+    let found = Set(findAndWatchSockets(in: kubelet.translateToHostPath(KubeletPath.registry), depth: 0))
     let hasRemoved = !found.isSuperset(of: sockets.keys)
     sockets = sockets.filter { found.contains($0.key) }
     monitorDrivers()
@@ -120,7 +120,7 @@ final class PluginRegistry {
     retryTimer = next.map { due in
       client.loop.schedule(after: max(.zero, due - Machine.now())) { [weak self] in
         self?.retryTimer = nil
-        self?.scan()
+        self?.scanPluginSockets()
       }
     }
     if hasRemoved { onChange() }
@@ -156,39 +156,39 @@ final class PluginRegistry {
           sockets[socket] = .failed(failures: 0, retryAt: Machine.now())
         }
         probeTimer = nil
-        scan()
+        scanPluginSockets()
       })
   }
 
   /// Returns the sockets in a directory and its subdirectories, and watches those directories.
-  private func find(in directory: String, depth: Int) -> [Registration] {
+  private func findAndWatchSockets(in directory: String, depth: Int) -> [PluginSocketFile] {
     // A directory that cannot be read has just been removed, or has no usable sockets.
-    guard depth < 4, (try? watch?.add(directory, writes: true)) != nil,
+    guard depth < 4, (try? watch?.addWatch(directory, writes: true)) != nil,
       let names = try? Files.list(directory)
     else { return [] }
-    return names.filter { !$0.hasPrefix(bytes: ".") }.flatMap { name -> [Registration] in
+    return names.filter { !$0.hasPrefix(bytes: ".") }.flatMap { name -> [PluginSocketFile] in
       let path = "\(directory)/\(name)"
       guard let status = try? Files.status(path, followLinks: false) else { return [] }
-      if status.kind == .directory { return find(in: path, depth: depth + 1) }
-      let socket = Registration(
+      if status.kind == .directory { return findAndWatchSockets(in: path, depth: depth + 1) }
+      let socket = PluginSocketFile(
         path: path, inode: status.inode, modifiedNanoseconds: status.modifiedNanoseconds)
       return status.kind == .socket ? [socket] : []
     }
   }
 
-  private func register(_ socket: Registration, failures: Int) {
+  private func register(_ socket: PluginSocketFile, failures: Int) {
     sockets[socket] = .registering(failures: failures)
     let (client, kubelet, devices) = (client, kubelet, devices)
-    let work: @Sendable () -> Result<Plugin, HostFailure> = {
+    let work: @Sendable () -> Result<RegisteredPlugin, HostFailure> = {
       Result { () throws(HostFailure) in
         try PluginRegistry.handshake(at: socket.path, client, kubelet, devices)
       }
     }
     client.loop.offload(
-      to: workers, { work() }, completion: { [weak self] in self?.finish(socket, $0) })
+      to: workers, { work() }, completion: { [weak self] in self?.finishRegistration(socket, $0) })
   }
 
-  private func finish(_ socket: Registration, _ result: Result<Plugin, HostFailure>) {
+  private func finishRegistration(_ socket: PluginSocketFile, _ result: Result<RegisteredPlugin, HostFailure>) {
     let isLastInitial = initialSockets.remove(socket) != nil && initialSockets.isEmpty
     var isRegistered = false
     switch (sockets[socket], result) {
@@ -196,7 +196,7 @@ final class PluginRegistry {
       (sockets[socket], isRegistered) = (.registered(plugin), true)
       logger.info("registered a plugin", ["socket": socket.path])
     case (.registering(let failures), .failure(let failure)):
-      let delay = Self.backoff.delay(restarts: failures + 1)
+      let delay = Self.backoff.restartDelay(restarts: failures + 1)
       sockets[socket] = .failed(failures: failures + 1, retryAt: Machine.now() + delay)
       // The first attempt can come before the plugin listens.
       if failures == 1 {
@@ -205,7 +205,7 @@ final class PluginRegistry {
       }
     default: break
     }
-    scan()
+    scanPluginSockets()
     if isRegistered || isLastInitial { onChange() }
     while initialSockets.isEmpty, let waiter = waiters.popLast() { waiter() }
   }
@@ -213,12 +213,12 @@ final class PluginRegistry {
   /// Requests a plugin's info, and notifies it of the registration result. Blocks the thread.
   private static func handshake(
     at socket: String, _ client: PluginClient, _ kubelet: KubeletDirectory, _ devices: DevicePlugins
-  ) throws(HostFailure) -> Plugin {
+  ) throws(HostFailure) -> RegisteredPlugin {
     let response = try client.send(PluginInfo.call, to: socket)
-    var plugin = Plugin.device
+    var plugin = RegisteredPlugin.device
     do throws(HostFailure) {
       let info = try PluginInfo(response)
-      let endpoint = info.endpoint.isEmpty ? socket : kubelet.onHost(info.endpoint)
+      let endpoint = info.endpoint.isEmpty ? socket : kubelet.translateToHostPath(info.endpoint)
       switch info.kind {
       case .device: try devices.connect(resource: info.name, socket: endpoint)
       case .dra: plugin = .dra(DRADriver(info, socket: endpoint))
@@ -230,10 +230,10 @@ final class PluginRegistry {
       }
     } catch {
       // A registrar exits when it is notified of a failure, so its response is not needed.
-      _ = try? client.send(PluginInfo.notification(of: error), to: socket)
+      _ = try? client.send(PluginInfo.registrationStatusCall(of: error), to: socket)
       throw error
     }
-    try client.send(PluginInfo.notification(of: nil), to: socket)
+    try client.send(PluginInfo.registrationStatusCall(of: nil), to: socket)
     return plugin
   }
 }

@@ -24,31 +24,31 @@ import Transport
 ///     GET|POST  /portForward/<namespace>/<pod>
 ///
 /// Use it only on the loop's thread.
-final class AgentPort {
+final class KubeletAPIServer {
   private let configuration: AgentPortConfiguration
-  private let endpoints: NodeEndpoints
+  private let endpoints: NodeHTTPEndpoints
   private let loop: EventLoop
   private let logger: Logger
   private let podsDirectory: String
   private let enforcesPolicies: Bool
   private let logLocator: any PodLogLocator
-  private let authorizer: PortAuthorizer
+  private let authorizer: AgentPortAuthorizer
   private let componentMetrics: ComponentMetricsProxy
   private lazy var server = HTTPServer(
     loop: loop, delegate: self, logger: logger, limits: limits)
-  private lazy var systemLogs = SystemLogs(server: server)
+  private lazy var systemLogs = SystemLogHandler(server: server)
   private var logs: LogRequestHandler?
-  private var volumes: VolumeDownloads?
-  private var uploads: VolumeUploads?
+  private var volumes: VolumeDownloadHandler?
+  private var uploads: VolumeUploadHandler?
   /// Created lazily for the first network probe.
   private var inspectorPool: WorkerPool?
-  private var sessions: [HTTPStreamID: SessionConnection] = [:]
+  private var sessions: [HTTPStreamID: StreamSessionRunner] = [:]
   private(set) var address: SocketAddress
 
   init(
     _ configuration: AgentPortConfiguration, agent: AgentConfiguration,
     logLocator: any PodLogLocator,
-    endpoints: NodeEndpoints, apiServer: APIServerClient, loop: EventLoop, logger: Logger
+    endpoints: NodeHTTPEndpoints, apiServer: APIServerClient, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.logLocator = logLocator
     self.loop = loop
@@ -58,15 +58,15 @@ final class AgentPort {
     podsDirectory = agent.podsDirectory
     enforcesPolicies = agent.network.enforcesPolicies
     address = configuration.address
-    authorizer = PortAuthorizer(
+    authorizer = AgentPortAuthorizer(
       configuration, node: agent.node, apiServer: apiServer, logger: logger)
     componentMetrics = ComponentMetricsProxy(nodeAddress: agent.address, loop: loop)
     logs = try LogRequestHandler(
       server: server, podsDirectory: podsDirectory, locator: logLocator, loop: loop, logger: logger)
-    volumes = try VolumeDownloads(
+    volumes = try VolumeDownloadHandler(
       server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
       logger: logger)
-    uploads = VolumeUploads(
+    uploads = VolumeUploadHandler(
       server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
       logger: logger)
     address = try server.listen(as: configuration, logger: logger)
@@ -92,7 +92,7 @@ final class AgentPort {
   /// Call this when a pod's observed state has changed, because containers may have exited.
   func observedStateChanged() { logs?.observedStateChanged() }
 
-  private func route(
+  private func routeRequest(
     _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
   ) throws(AgentPortError) {
     // POST, because a user who may only read `nodes/proxy` must not read volumes through an API
@@ -102,9 +102,9 @@ final class AgentPort {
         throw AgentPortError(.forbidden, "only the control plane can copy volumes\n")
       }
       if parts.count == 2 {
-        try volumes?.start(parts[1], on: id)
+        try volumes?.startDownload(parts[1], on: id)
       } else {
-        try uploads?.handle(parts[2], volume: parts[1], request, on: id)
+        try uploads?.handleRequest(parts[2], volume: parts[1], request, on: id)
       }
       return
     }
@@ -113,21 +113,21 @@ final class AgentPort {
     guard let query = URLQuery(request.query.array[...]) else {
       throw AgentPortError(.badRequest, "the query string is not valid percent-encoded UTF-8")
     }
-    let purpose: StreamPurpose
+    let purpose: StreamOperation
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
     case ("usage", 2):
-      return endpoints.usage.measure { [server] in server.respond(with: $0, on: id) }
+      return endpoints.usage.measureUsage { [server] in server.respond(with: $0, on: id) }
     case ("metrics", _), ("stats", _), ("gone", _), ("pods", _), ("runningpods", _), ("configz", _):
       return try serve(path: parts, query, on: id)
-    case ("logs", _): return try systemLogs.handle(Array(parts.dropFirst()), query, on: id)
+    case ("logs", _): return try systemLogs.handleRequest(Array(parts.dropFirst()), query, on: id)
     case ("network", 2): return try serve(NetworkProbe(node: parts[1], query: query), on: id)
     case ("containerLogs", 4):
-      logs?.handle(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
+      logs?.handleLogRequest(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
       return
-    case ("exec", 4): purpose = try .exec(in: parts[3], query)
-    case ("attach", 4): purpose = try .attach(to: parts[3], query)
-    case ("portForward", 3): purpose = try .forward(query)
+    case ("exec", 4): purpose = try .parseExec(in: parts[3], query)
+    case ("attach", 4): purpose = try .parseAttach(to: parts[3], query)
+    case ("portForward", 3): purpose = try .parsePortForward(query)
     default: throw AgentPortError(.notFound, "404 page not found\n")
     }
     guard let pod = logLocator.logInfo(namespace: parts[1], name: parts[2]) else {
@@ -141,9 +141,9 @@ final class AgentPort {
     if path.dropLast() == ["metrics"],
       let component = ComponentMetricsProxy.Component(rawValue: path[1])
     {
-      return componentMetrics.relay(component, to: id, of: server)
+      return componentMetrics.relayMetrics(component, to: id, of: server)
     }
-    let reply: NodeEndpoints.Reply = { [server] result in
+    let reply: NodeHTTPEndpoints.Reply = { [server] result in
       switch result {
       case .success(let path):
         server.respond(.ok, ["content-type": path.contentType], body: path.body, on: id)
@@ -151,20 +151,20 @@ final class AgentPort {
       }
     }
     switch path {
-    case ["metrics"]: endpoints.agentMetrics(reply)
-    case ["metrics", "resource"]: endpoints.containerMetrics(as: \.resourceMetrics, reply)
-    case ["metrics", "cadvisor"]: endpoints.containerMetrics(as: \.cadvisorMetrics, reply)
-    case ["stats", "summary"]: endpoints.summary(reply)
+    case ["metrics"]: endpoints.serveAgentMetrics(reply)
+    case ["metrics", "resource"]: endpoints.serveContainerMetrics(as: \.resourceMetrics, reply)
+    case ["metrics", "cadvisor"]: endpoints.serveContainerMetrics(as: \.cadvisorMetrics, reply)
+    case ["stats", "summary"]: endpoints.serveStatsSummary(reply)
     case ["metrics", "probes"]: reply(.success(endpoints.probes))
-    case ["pods"]: endpoints.pods(reply)
+    case ["pods"]: endpoints.servePodList(reply)
     case ["runningpods"]: reply(.success(endpoints.runningPods))
     case ["configz"]:
       var settings = configuration.kubeletConfiguration
       settings["port"] = .number(JSONNumber(Int64(address.port)))
-      reply(.success(NodeEndpoints.Response(json: ["kubeletconfig": .object(settings)])))
+      reply(.success(NodeHTTPEndpoints.Response(json: ["kubeletconfig": .object(settings)])))
     case ["gone"]:
       do {
-        endpoints.deletedPods(try DeletedPodQuery(forAgent: query), reply)
+        endpoints.serveDeletedPods(try DeletedPodQuery(forAgent: query), reply)
       } catch {
         throw AgentPortError(.badRequest, error.message)
       }
@@ -200,7 +200,7 @@ final class AgentPort {
   }
 
   private func startSession(
-    _ purpose: StreamPurpose, in pod: PodLogInfo, _ fields: HeaderFields, on id: HTTPStreamID
+    _ purpose: StreamOperation, in pod: PodLogInfo, _ fields: HeaderFields, on id: HTTPStreamID
   ) throws(AgentPortError) {
     let connector = PodConnector(
       PodDirectory("\(podsDirectory)/\(pod.uid)"), logLocator: logLocator, loop: loop)
@@ -211,7 +211,7 @@ final class AgentPort {
         .internalServerError, "container not found (\"\(request.container)\")")
     }
     let session = try StreamSession(purpose, fields: fields) { Digest.hash($0, .sha1) }
-    let connection = SessionConnection(session, connector: connector, logger: logger) {
+    let connection = StreamSessionRunner(session, connector: connector, logger: logger) {
       [weak self] in
       self?.sessions[id] = nil
     }
@@ -221,13 +221,13 @@ final class AgentPort {
   }
 }
 
-extension AgentPort: AgentPortDelegate {
+extension KubeletAPIServer: AgentPortDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let path = request.path.text.split(byte: "/").map(String.init)
     authorizer.authorize(request, path: path, on: stream) { [self] rejection in
       do throws(AgentPortError) {
         if let rejection { throw rejection }
-        try route(request, path: path, on: stream)
+        try routeRequest(request, path: path, on: stream)
       } catch {
         server.respond(error.status, text: error.text, on: stream)
       }
@@ -235,15 +235,15 @@ extension AgentPort: AgentPortDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    authorizer.cancel(stream)
+    authorizer.cancelCheck(stream)
     logs?.removeStream(stream)
-    systemLogs.cancel(stream)
-    volumes?.cancel(stream)
+    systemLogs.cancelDownload(stream)
+    volumes?.cancelDownload(stream)
   }
 
   func requestWritable(on stream: HTTPStreamID) {
-    logs?.sendAvailable(stream)
-    systemLogs.sendAvailable(stream)
-    volumes?.sendAvailable(stream)
+    logs?.sendAvailableData(stream)
+    systemLogs.sendAvailableData(stream)
+    volumes?.sendAvailableData(stream)
   }
 }

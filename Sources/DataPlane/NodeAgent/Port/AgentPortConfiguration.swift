@@ -13,7 +13,7 @@ public struct AgentPortConfiguration: Sendable {
   public var tls: TLSContext
   /// The CNs of the API servers' certificates. Their requests need no SubjectAccessReview.
   public var apiServerNames: Set<String>
-  public var cacheLifetimes = ReviewCache.Lifetimes()
+  public var cacheLifetimes = AccessReviewCache.Lifetimes()
   /// The agent's settings as a KubeletConfiguration, for `/configz`.
   public var kubeletConfiguration = JSONObject()
 

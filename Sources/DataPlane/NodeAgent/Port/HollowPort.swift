@@ -10,7 +10,7 @@ import Transport
 ///     GET  /usage/<node>
 ///
 /// Use it only on the loop's thread.
-final class HollowPort: AgentPortDelegate {
+final class HollowKubeletAPIServer: AgentPortDelegate {
   var usage: (_ node: String) -> NodeUsage? = { _ in nil }
   private(set) var address: SocketAddress
   private let configuration: AgentPortConfiguration

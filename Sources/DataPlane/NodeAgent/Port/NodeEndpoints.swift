@@ -9,7 +9,7 @@ import PodHistory
 
 /// The endpoints of the agent's port that describe the whole node. Use it only on the loop's
 /// thread.
-final class NodeEndpoints {
+final class NodeHTTPEndpoints {
   struct Response: Sendable {
     let contentType: Bytes
     let body: Bytes
@@ -22,7 +22,7 @@ final class NodeEndpoints {
   private let podsDirectory: String
   private let host: CoreHost<AgentCore>
   private let metrics: AgentMetrics
-  private let archive: PodArchive
+  private let archive: DeletedPodArchive
   private let statsReader: CoalescingReader<NodeStats>
   private let summaryReader: CoalescingReader<StatsSummary>
   private let volumeMetricsReader: CoalescingReader<String>
@@ -30,7 +30,7 @@ final class NodeEndpoints {
 
   init(
     _ configuration: AgentConfiguration, host: CoreHost<AgentCore>, metrics: AgentMetrics,
-    archive: PodArchive, loop: EventLoop, logger: Logger
+    archive: DeletedPodArchive, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     node = configuration.node
     podsDirectory = configuration.podsDirectory
@@ -47,7 +47,7 @@ final class NodeEndpoints {
     usage.onUsage = { archive.record($0) }
   }
 
-  func agentMetrics(_ reply: @escaping Reply) {
+  func serveAgentMetrics(_ reply: @escaping Reply) {
     volumeMetricsReader.read { [pods = host.core.runningPods] () throws(Errno) in
       VolumeStats.metricsText(of: pods, measure: VolumeStats.read)
     } completion: { [metrics] result in
@@ -57,7 +57,7 @@ final class NodeEndpoints {
 
   /// Reads the kernel's counters for each request, so that rates are correct at any scrape
   /// interval.
-  func containerMetrics(as text: @escaping (NodeStats) -> String, _ reply: @escaping Reply) {
+  func serveContainerMetrics(as text: @escaping (NodeStats) -> String, _ reply: @escaping Reply) {
     statsReader.read { [pods = host.core.runningPods, podsDirectory] () throws(Errno) in
       try NodeStats.read(pods, podsDirectory: podsDirectory)
     } completion: { result in
@@ -65,30 +65,30 @@ final class NodeEndpoints {
     }
   }
 
-  func summary(_ reply: @escaping Reply) {
+  func serveStatsSummary(_ reply: @escaping Reply) {
     summaryReader.read { [pods = host.core.runningPods, node, podsDirectory] () throws(Errno) in
       try StatsSummary.read(pods, node: node, podsDirectory: podsDirectory)
     } completion: { [usage] result in
-      usage.measure { measured in reply(result.map { Response(json: $0.json(with: measured)) }) }
+      usage.measureUsage { measured in reply(result.map { Response(json: $0.json(with: measured)) }) }
     }
   }
 
   var probes: Response { Response(metrics: metrics.probes.metricsText) }
 
-  var runningPods: Response { Response(json: PodListing.json(ofRunning: host.core.runningPods)) }
+  var runningPods: Response { Response(json: PodListing.podListJSON(ofRunning: host.core.runningPods)) }
 
-  func pods(_ reply: @escaping Reply) {
+  func servePodList(_ reply: @escaping Reply) {
     podListReader.read(
       { [listing = host.core.podListing] () throws(Errno) in Response(json: listing.json) },
       completion: reply)
   }
 
-  func deletedPods(_ query: DeletedPodQuery, _ reply: @escaping Reply) {
+  func serveDeletedPods(_ query: DeletedPodQuery, _ reply: @escaping Reply) {
     archive.search(query) { result in reply(result.map { Response(json: $0.json) }) }
   }
 }
 
-extension NodeEndpoints.Response {
+extension NodeHTTPEndpoints.Response {
   fileprivate init(metrics: String) {
     self.init(contentType: "text/plain; version=0.0.4; charset=utf-8", body: Bytes(metrics))
   }

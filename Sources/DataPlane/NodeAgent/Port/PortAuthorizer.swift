@@ -8,7 +8,7 @@ import Transport
 
 /// Authenticates and authorizes the requests to the agent's port, by sending the reviews of each
 /// `AccessCheck` to an API server. Use it only on the loop's thread.
-final class PortAuthorizer {
+final class AgentPortAuthorizer {
   /// Receives nil if the request is allowed.
   typealias Completion = (AgentPortError?) -> Void
 
@@ -16,8 +16,8 @@ final class PortAuthorizer {
   private let configuration: AgentPortConfiguration
   private let apiServer: APIServerClient
   private let logger: Logger
-  private var cache: ReviewCache
-  private var checks: [HTTPStreamID: (check: AccessCheck, completion: Completion)] = [:]
+  private var cache: AccessReviewCache
+  private var checks: [HTTPStreamID: (check: RequestAccessCheck, completion: Completion)] = [:]
   /// The requests that wait for each review in progress, by the review's digest.
   private var reviews: [Bytes: [HTTPStreamID]] = [:]
   private var isFailing = false
@@ -33,7 +33,7 @@ final class PortAuthorizer {
     self.configuration = configuration
     self.apiServer = apiServer
     self.logger = logger
-    cache = ReviewCache(configuration.cacheLifetimes)
+    cache = AccessReviewCache(configuration.cacheLifetimes)
   }
 
   /// `path` contains the segments by which the request will be routed. `completion` may be called
@@ -43,27 +43,27 @@ final class PortAuthorizer {
   ) {
     // An API server has already authorized its own client.
     if configuration.isAPIServer(request.peer) { return completion(nil) }
-    let permissions = NodePermission.alternatives(isGet: request.method == "GET", path: path)
+    let permissions = NodePermission.sufficientPermissions(isGet: request.method == "GET", path: path)
     let check =
       if let identity = request.peer.identity, !identity.commonName.isEmpty {
-        AccessCheck(
+        RequestAccessCheck(
           user: identity.commonName, groups: identity.organizations, node: node,
           permissions: permissions)
       } else {
-        AccessCheck(
+        RequestAccessCheck(
           authorization: request.fields["authorization"], node: node, permissions: permissions)
       }
     checks[id] = (check, completion)
-    advance(id)
+    advanceCheck(id)
   }
 
-  func cancel(_ id: HTTPStreamID) { checks[id] = nil }
+  func cancelCheck(_ id: HTTPStreamID) { checks[id] = nil }
 
-  private func advance(_ id: HTTPStreamID) {
+  private func advanceCheck(_ id: HTTPStreamID) {
     while let step = checks[id]?.check.next {
       switch step {
-      case .allow: return finish(id, nil)
-      case .reject(let rejection): return finish(id, rejection)
+      case .allow: return finishCheck(id, nil)
+      case .reject(let rejection): return finishCheck(id, rejection)
       case .review(let review):
         // The cache must not keep tokens.
         let key = Digest.hash(review.call.body, .sha256)
@@ -75,7 +75,7 @@ final class PortAuthorizer {
     }
   }
 
-  private func finish(_ id: HTTPStreamID, _ rejection: AgentPortError?) {
+  private func finishCheck(_ id: HTTPStreamID, _ rejection: AgentPortError?) {
     checks.removeValue(forKey: id)?.completion(rejection)
   }
 
@@ -83,15 +83,15 @@ final class PortAuthorizer {
     let waiting = reviews[key]?.count
     guard waiting.map({ $0 < Self.requestsPerReviewMax }) ?? (reviews.count < Self.reviewsMax)
     else {
-      return finish(
+      return finishCheck(
         id, AgentPortError(.tooManyRequests, "too many requests await authorization; try again\n"))
     }
     reviews[key, default: []].append(id)
     guard waiting == nil else { return }
-    apiServer.review(review) { [weak self] in self?.received($0, key: key) }
+    apiServer.sendReview(review) { [weak self] in self?.handleReviewResult($0, key: key) }
   }
 
-  private func received(_ outcome: Result<NodeAccessReview.Result, HostFailure>, key: Bytes) {
+  private func handleReviewResult(_ outcome: Result<NodeAccessReview.Result, HostFailure>, key: Bytes) {
     let waiting = reviews.removeValue(forKey: key) ?? []
     switch outcome {
     case .success(let result):
@@ -99,7 +99,7 @@ final class PortAuthorizer {
       cache.add(result, for: key, at: Machine.now())
       for id in waiting {
         checks[id]?.check.handle(result)
-        advance(id)
+        advanceCheck(id)
       }
     case .failure(let failure):
       if !isFailing {
@@ -108,7 +108,7 @@ final class PortAuthorizer {
       isFailing = true
       // The client may be anonymous, so the details stay in the log.
       let text = "cannot check the credentials with an API server; see the node agent's log\n"
-      for id in waiting { finish(id, AgentPortError(.serviceUnavailable, text)) }
+      for id in waiting { finishCheck(id, AgentPortError(.serviceUnavailable, text)) }
     }
   }
 }

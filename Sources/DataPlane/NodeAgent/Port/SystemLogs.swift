@@ -6,7 +6,7 @@ import Transport
 
 /// Serves the files and directory listings below `/var/log`, as the kubelet's `/logs/` does. Use it
 /// only on the loop's thread.
-final class SystemLogs {
+final class SystemLogHandler {
   private let server: HTTPServer
   private var downloads: [HTTPStreamID: Download] = [:]
 
@@ -31,7 +31,7 @@ final class SystemLogs {
   }
 
   /// `segments` are the percent-encoded path segments after `/logs`.
-  func handle(_ segments: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentPortError) {
+  func handleRequest(_ segments: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentPortError) {
     guard query["query"] == nil else {
       throw AgentPortError(
         .badRequest, "node log queries are not supported; request a file, such as /logs/syslog\n")
@@ -47,7 +47,7 @@ final class SystemLogs {
       throw AgentPortError(.tooManyRequests, "too many log files are being downloaded; try again\n")
     }
     do throws(Errno) {
-      try serve(path, on: id)
+      try serveFileOrListing(path, on: id)
     } catch {
       if error == .notFound || error == .notDirectory {
         throw AgentPortError(.notFound, "404 page not found\n")
@@ -57,10 +57,10 @@ final class SystemLogs {
     }
   }
 
-  private func serve(_ path: String, on id: HTTPStreamID) throws(Errno) {
+  private func serveFileOrListing(_ path: String, on id: HTTPStreamID) throws(Errno) {
     let root = try Files.open("/", [.read, .directory])
-    let logRoot = try Files.locate(Self.directory, in: root, .asRoot)
-    let found = try Files.locate("\(Self.directory)/\(path)", in: root, .asRoot)
+    let logRoot = try Files.resolvePath(Self.directory, in: root, .asRoot)
+    let found = try Files.resolvePath("\(Self.directory)/\(path)", in: root, .asRoot)
     // A pod that mounts /var/log can create symbolic links in it, to any file of the host.
     guard
       try (Files.linkTarget(found.procPath) + "/").hasPrefix(
@@ -69,15 +69,15 @@ final class SystemLogs {
     let status = try found.status()
     if status.kind == .directory {
       let fields: HeaderFields = ["content-type": "text/html; charset=utf-8"]
-      return server.respond(.ok, fields, body: Bytes(try Self.listing(found.procPath)), on: id)
+      return server.respond(.ok, fields, body: Bytes(try Self.directoryListingHTML(found.procPath)), on: id)
     }
     guard status.kind == .file else { throw .notFound }
     downloads[id] = try Download(path: found.procPath, size: status.size)
     server.sendHead(.ok, ["content-type": "text/plain; charset=utf-8"], on: id)
-    sendAvailable(id)
+    sendAvailableData(id)
   }
 
-  private static func listing(_ directory: String) throws(Errno) -> String {
+  private static func directoryListingHTML(_ directory: String) throws(Errno) -> String {
     var text = "<!doctype html>\n<pre>\n"
     for name in try Files.list(directory).sorted() {
       let slash = Files.exists("\(directory)/\(name)/.") ? "/" : ""
@@ -91,7 +91,7 @@ final class SystemLogs {
   }
 
   /// Sends the file as fast as the client reads it.
-  func sendAvailable(_ id: HTTPStreamID) {
+  func sendAvailableData(_ id: HTTPStreamID) {
     while let download = downloads[id], !server.isCongested(id) {
       do throws(Errno) {
         let count = Int(min(Self.chunkBytes, download.size - download.offset))
@@ -106,5 +106,5 @@ final class SystemLogs {
     }
   }
 
-  func cancel(_ id: HTTPStreamID) { downloads[id] = nil }
+  func cancelDownload(_ id: HTTPStreamID) { downloads[id] = nil }
 }

@@ -8,7 +8,7 @@ import Transport
 /// Serves `POST /volumes/<name>`, one request at a time. The response is a tar archive of a
 /// `VolumeSnapshot`, and its `keelson-volumes` header lists the volumes in the archive. Use it only
 /// on the loop's thread.
-final class VolumeDownloads {
+final class VolumeDownloadHandler {
   private let server: HTTPServer
   private let loop: EventLoop
   private let logger: Logger
@@ -20,7 +20,7 @@ final class VolumeDownloads {
   private final class Download {
     let id: HTTPStreamID
     /// Nil while the volumes are being copied.
-    var stream: VolumeSnapshot.Stream?
+    var stream: VolumeSnapshot.ArchiveStream?
     var isWorking = true
     var isCanceled = false
     var stallTimer: LoopTimer?
@@ -37,10 +37,10 @@ final class VolumeDownloads {
     self.logger = logger
     snapshot = VolumeSnapshot(node: node)
     worker = try WorkerPool(threads: 1)
-    if snapshot.exists { cleanUp { snapshot throws(HostFailure) in try snapshot.recover() } }
+    if snapshot.exists { runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.cleanUpInterruptedBackup() } }
   }
 
-  func start(_ name: String, on id: HTTPStreamID) throws(AgentPortError) {
+  func startDownload(_ name: String, on id: HTTPStreamID) throws(AgentPortError) {
     guard download == nil else {
       throw AgentPortError(.tooManyRequests, "another backup is copying this node's volumes\n")
     }
@@ -56,30 +56,30 @@ final class VolumeDownloads {
         let names = Bytes(stream.volumes.joined(separator: ","))
         server.sendHead(
           .ok, ["content-type": "application/x-tar", "keelson-volumes": names], on: id)
-        sendAvailable(id)
+        sendAvailableData(id)
       case .failure(let error):
         self.download = nil
-        cleanUp { snapshot throws(HostFailure) in try snapshot.remove() }
+        runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.removeCopies() }
         server.respond(.internalServerError, text: error.message, on: id)
       }
     }
   }
 
   /// Sends the archive as fast as the client reads it.
-  func sendAvailable(_ id: HTTPStreamID) {
+  func sendAvailableData(_ id: HTTPStreamID) {
     guard let download, download.id == id, !download.isWorking, let stream = download.stream else {
       return
     }
     if let timer = download.stallTimer.take() { loop.cancel(timer) }
-    if download.isCanceled { return abort(stream, on: id) }
+    if download.isCanceled { return abortDownload(stream, on: id) }
     if server.isCongested(id) {
-      download.stallTimer = loop.schedule(after: Self.stallTimeout) { [self] in cancel(id) }
+      download.stallTimer = loop.schedule(after: Self.stallTimeout) { [self] in cancelDownload(id) }
       return
     }
     download.isWorking = true
     loop.offload(to: worker) { [snapshot] in
       Result { () throws(HostFailure) -> Bytes in
-        let part = try snapshot.read(stream)
+        let part = try snapshot.readNextChunk(stream)
         if part.isEmpty { try snapshot.finish(stream, wasRead: true) }
         return part
       }
@@ -89,7 +89,7 @@ final class VolumeDownloads {
       case .success(let part):
         if part.isEmpty { self.download = nil }
         server.sendBody(part, isLast: part.isEmpty, on: id)
-        sendAvailable(id)
+        sendAvailableData(id)
       case .failure(let error):
         logger.error("failed to send a copy of volumes", ["error": error.message])
         self.download = nil
@@ -98,19 +98,19 @@ final class VolumeDownloads {
     }
   }
 
-  func cancel(_ id: HTTPStreamID) {
+  func cancelDownload(_ id: HTTPStreamID) {
     guard download?.id == id else { return }
     download?.isCanceled = true
-    sendAvailable(id)
+    sendAvailableData(id)
   }
 
-  private func abort(_ stream: VolumeSnapshot.Stream, on id: HTTPStreamID) {
+  private func abortDownload(_ stream: VolumeSnapshot.ArchiveStream, on id: HTTPStreamID) {
     download = nil
-    cleanUp { snapshot throws(HostFailure) in try snapshot.finish(stream, wasRead: false) }
+    runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.finish(stream, wasRead: false) }
     server.reset(id, .internalError)
   }
 
-  private func cleanUp(_ body: @escaping @Sendable (VolumeSnapshot) throws(HostFailure) -> Void) {
+  private func runCleanupOnWorker(_ body: @escaping @Sendable (VolumeSnapshot) throws(HostFailure) -> Void) {
     worker.run { [snapshot, logger] in
       do throws(HostFailure) {
         try body(snapshot)

@@ -15,7 +15,7 @@ import Transport
 ///
 /// `install` also accepts `unlimitedReason`. A volume description contains that and the volume's
 /// `path`.
-final class VolumeUploads {
+final class VolumeUploadHandler {
   private let server: HTTPServer
   private let node: NodeDirectory
   private let loop: EventLoop
@@ -35,13 +35,13 @@ final class VolumeUploads {
     if Files.exists(node.uploadsPath) { removeArchives() }
   }
 
-  func handle(_ action: String, volume: String, _ request: HTTPRequest, on id: HTTPStreamID)
+  func handleRequest(_ action: String, volume: String, _ request: HTTPRequest, on id: HTTPStreamID)
     throws(AgentPortError)
   {
-    guard Self.isName(volume), let query = URLQuery(request.query.array[...]),
-      let operation = operation(action, volume: volume, query, body: request.body)
+    guard Self.isSafeName(volume), let query = URLQuery(request.query.array[...]),
+      let operation = makeOperation(action, volume: volume, query, body: request.body)
     else { throw AgentPortError(.badRequest, "invalid volume request") }
-    guard let worker = startWorker() else {
+    guard let worker = ensureWorker() else {
       throw AgentPortError(.internalServerError, "cannot start a thread")
     }
     if let timer = expiry.take() { loop.cancel(timer) }
@@ -61,20 +61,20 @@ final class VolumeUploads {
     }
   }
 
-  private func operation(_ action: String, volume: String, _ query: URLQuery, body: Bytes)
+  private func makeOperation(_ action: String, volume: String, _ query: URLQuery, body: Bytes)
     -> Operation?
   {
     let node = node
     if action == "discard" {
       return { () throws(HostFailure) in
-        try LocalVolume(volume, of: node).setAside()
+        try LocalVolume(volume, of: node).moveToDeletedVolumes()
         return [:]
       }
     }
     if action == "inspect" {
-      return { () throws(HostFailure) in try node.existingVolume(volume).map(Self.json) ?? [:] }
+      return { () throws(HostFailure) in try node.existingVolume(volume).map(Self.responseJSON) ?? [:] }
     }
-    guard let upload = query["id"], Self.isName(upload) else { return nil }
+    guard let upload = query["id"], Self.isSafeName(upload) else { return nil }
     let archive = "\(node.resolved.uploadsPath)/\(volume).\(upload).tar"
     if action == "upload", let offset = query["offset"].flatMap({ UInt64($0) }) {
       return { () throws(HostFailure) in
@@ -82,7 +82,7 @@ final class VolumeUploads {
         return [:]
       }
     }
-    guard action == "install", let source = query["source"], Self.isName(source),
+    guard action == "install", let source = query["source"], Self.isSafeName(source),
       let size = query["size"].flatMap({ UInt64($0) }), size < 1 << 60,
       let capacity = query["capacity"].flatMap({ Int64($0) }), capacity > 0
     else { return nil }
@@ -93,17 +93,17 @@ final class VolumeUploads {
       guard (try? Files.status(archive).size) == size else {
         throw HostFailure("the uploaded archive is incomplete")
       }
-      try trying(to: "extract \(archive)") { () throws(Errno) in
+      try withHostFailure(to: "extract \(archive)") { () throws(Errno) in
         try Files.requireSpace(size, for: archive)
       }
       let data = try node.restoreVolume(
         volume, bytes: capacity, unlimitedReason: reason, from: archive, source: source,
         replaces: true)
-      return Self.json(data)
+      return Self.responseJSON(data)
     }
   }
 
-  private static func json(_ data: NodeDirectory.RestoredVolume) -> JSONValue {
+  private static func responseJSON(_ data: NodeDirectory.RestoredVolume) -> JSONValue {
     [
       "path": .string(data.path),
       "unlimitedReason": data.unlimitedReason.map(JSONValue.string) ?? .null,
@@ -114,7 +114,7 @@ final class VolumeUploads {
   private static func write(_ part: Bytes, to archive: String, at offset: UInt64)
     throws(HostFailure)
   {
-    try trying(to: "write \(archive)") { () throws(Errno) in
+    try withHostFailure(to: "write \(archive)") { () throws(Errno) in
       try Files.makeDirectories(Files.directory(of: archive))
       let file = try Files.open(archive, [.write, .create])
       do throws(Errno) {
@@ -128,14 +128,14 @@ final class VolumeUploads {
     }
   }
 
-  private func startWorker() -> WorkerPool? {
+  private func ensureWorker() -> WorkerPool? {
     worker = worker ?? (try? WorkerPool(threads: 1))
     return worker
   }
 
   private func removeArchives() {
     expiry = nil
-    startWorker()?.run { [path = node.uploadsPath, logger] in
+    ensureWorker()?.run { [path = node.uploadsPath, logger] in
       do throws(Errno) {
         try Files.removeTree(path)
       } catch {
@@ -145,7 +145,7 @@ final class VolumeUploads {
   }
 
   /// Whether the text is safe as a file name and as an argument.
-  private static func isName(_ text: String) -> Bool {
+  private static func isSafeName(_ text: String) -> Bool {
     let alphanumeric = "abcdefghijklmnopqrstuvwxyz0123456789".utf8
     return text.utf8.first.map(alphanumeric.contains) == true
       && text.utf8.allSatisfy { alphanumeric.contains($0) || ".-".utf8.contains($0) }

@@ -3,21 +3,21 @@ import Linux
 import NodeAgentCore
 
 /// Reads the host's available memory, disk space and process IDs.
-struct HostResources {
+struct HostResourceReader {
   let nodeDirectory: String
   let imageDirectory: String
 
   /// Omits signals that cannot be read, so they cause no eviction. For example, the image directory
   /// does not exist before the first pull.
-  func read() -> [PressureSignal: AvailableResource] {
+  func readAvailableResources() -> [PressureSignal: AvailableResource] {
     var resources: [PressureSignal: AvailableResource] = [:]
-    resources[.memory] = Self.ifReadable(Self.memory)
-    resources[.processes] = Self.ifReadable(Self.processes)
+    resources[.memory] = Self.valueIfReadable(Self.readAvailableMemory)
+    resources[.processes] = Self.valueIfReadable(Self.readAvailablePIDs)
     let disks: [(String, bytes: PressureSignal, inodes: PressureSignal)] = [
       (nodeDirectory, .nodeBytes, .nodeInodes), (imageDirectory, .imageBytes, .imageInodes),
     ]
     for (directory, bytes, inodes) in disks {
-      guard let space = Self.ifReadable({ try Files.space(directory) }) else { continue }
+      guard let space = Self.valueIfReadable({ try Files.fileSystemSpace(directory) }) else { continue }
       resources[bytes] = AvailableResource(space.availableBytes, of: space.totalBytes)
       resources[inodes] = AvailableResource(space.freeInodes, of: space.totalInodes)
     }
@@ -27,18 +27,18 @@ struct HostResources {
   /// Whether removing images would free any of this resource.
   func isUsedByImages(_ signal: PressureSignal) -> Bool {
     guard signal.pressure == .disk else { return false }
-    let isSameDisk = Self.ifReadable {
+    let isSameDisk = Self.valueIfReadable {
       try Files.status(nodeDirectory).device == Files.status(imageDirectory).device
     }
     return !signal.isUsedByPods || isSameDisk == true
   }
 
-  private static func ifReadable<Value>(_ read: () throws -> Value?) -> Value? {
+  private static func valueIfReadable<Value>(_ read: () throws -> Value?) -> Value? {
     if case .success(let value) = Result(catching: read) { value } else { nil }
   }
 
-  private static func memory() throws(Errno) -> AvailableResource? {
-    let kibibytes = try HostInfo.memoryInfo()
+  private static func readAvailableMemory() throws(Errno) -> AvailableResource? {
+    let kibibytes = try HostInfo.readMemoryInfo()
     guard let available = kibibytes["MemAvailable"], let total = kibibytes["MemTotal"] else {
       return nil
     }
@@ -53,7 +53,7 @@ struct HostResources {
   }
 
   /// Every thread uses a PID. The thread count follows the slash in /proc/loadavg.
-  private static func processes() throws(Errno) -> AvailableResource? {
+  private static func readAvailablePIDs() throws(Errno) -> AvailableResource? {
     let count = try Files.read("/proc/loadavg").text.drop { $0 != "/" }.dropFirst()
     guard let threads = Int64(count.prefix { $0 != " " }), let capacity = try pidCapacity()
     else { return nil }

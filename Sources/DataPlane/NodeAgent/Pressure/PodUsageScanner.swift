@@ -8,27 +8,27 @@ struct PodUsageScanner: Sendable {
   /// Returns the usage by pod UID. Under disk pressure, it first removes the logs of terminated
   /// pods.
   func perform(
-    _ scan: UsageScan, running: [RunningContainer]
+    _ scan: UsageScanRequest, running: [RunningContainer]
   ) throws(HostFailure) -> [String: PodResourceUsage] {
-    try trying(to: "measure pod usage for \(scan.signal.rawValue)") { () throws(Errno) in
+    try withHostFailure(to: "measure pod usage for \(scan.signal.rawValue)") { () throws(Errno) in
       switch scan.signal {
       case .memory:
         let sample = try UsageSample.read(running, podsDirectory: podsDirectory)
-        return sumByPod(scan, running) { sample.containers[$0]?.workingSetBytes ?? 0 }
+        return sumUsageByPod(scan, running) { sample.containers[$0]?.workingSetBytes ?? 0 }
       case .processes:
         let home = try ParentCgroup.discover()
-        return sumByPod(scan, running) {
+        return sumUsageByPod(scan, running) {
           Int64($0.cgroup(in: home, podsDirectory: podsDirectory).threads.count)
         }
-      case .nodeBytes: return try diskUsage(scan, \.bytes)
-      case .nodeInodes: return try diskUsage(scan, \.inodes)
+      case .nodeBytes: return try measureDiskUsageByPod(scan, \.bytes)
+      case .nodeInodes: return try measureDiskUsageByPod(scan, \.inodes)
       case .imageBytes, .imageInodes: return [:]
       }
     }
   }
 
-  private func sumByPod(
-    _ scan: UsageScan, _ running: [RunningContainer], of amount: (RunningContainer) -> Int64
+  private func sumUsageByPod(
+    _ scan: UsageScanRequest, _ running: [RunningContainer], of amount: (RunningContainer) -> Int64
   ) -> [String: PodResourceUsage] {
     var usage = scan.pods.mapValues { _ in PodResourceUsage() }
     for container in running {
@@ -39,12 +39,12 @@ struct PodUsageScanner: Sendable {
     return usage
   }
 
-  private func diskUsage(
-    _ scan: UsageScan, _ amount: (DiskUsage) -> Int64
+  private func measureDiskUsageByPod(
+    _ scan: UsageScanRequest, _ amount: (DiskUsage) -> Int64
   ) throws(Errno) -> [String: PodResourceUsage] {
     for uid in scan.terminatedPods {
       // Eviction must work even if /var/log is read-only.
-      _ = Result { try PodLogFiles(PodDirectory("\(podsDirectory)/\(uid)")).remove() }
+      _ = Result { try PodLogFiles(PodDirectory("\(podsDirectory)/\(uid)")).removeAllLogs() }
     }
     var usage: [String: PodResourceUsage] = [:]
     for (uid, containers) in scan.pods {

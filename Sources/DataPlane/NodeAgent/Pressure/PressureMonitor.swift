@@ -11,12 +11,12 @@ final class PressureMonitor {
   private let images: ImageService
   private let loop: EventLoop
   private let logger: Logger
-  private let hostResources: HostResources
+  private let hostResources: HostResourceReader
   private let usageScanner: PodUsageScanner
   private let shutdownFiles: ShutdownFiles
   /// Has two threads, so that memory pressure can be handled during a slow disk scan.
   private let workers: WorkerPool
-  private let deletedVolumes: DeletedVolumes
+  private let deletedVolumes: DeletedVolumeStore
   private let retention: Duration
   private var isExpiring = false
   private var expiryDue = Machine.now()
@@ -33,24 +33,24 @@ final class PressureMonitor {
     self.images = images
     self.loop = loop
     self.logger = logger
-    hostResources = HostResources(
+    hostResources = HostResourceReader(
       nodeDirectory: configuration.directory, imageDirectory: configuration.imageDirectory)
     usageScanner = PodUsageScanner(podsDirectory: configuration.podsDirectory)
     shutdownFiles = ShutdownFiles(NodeDirectory(configuration.directory))
-    deletedVolumes = DeletedVolumes(in: NodeDirectory(configuration.directory).volumesPath)
+    deletedVolumes = DeletedVolumeStore(in: NodeDirectory(configuration.directory).volumesPath)
     retention = configuration.deletedVolumeRetention
     workers = try WorkerPool(threads: 2)
   }
 
   func start() {
-    poll()
-    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.poll() }
+    pollHostState()
+    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.pollHostState() }
   }
 
   func close() { timer?.cancel() }
 
-  private func poll() {
-    host.enqueue(.resourcesMeasured(hostResources.read()))
+  private func pollHostState() {
+    host.enqueue(.resourcesMeasured(hostResources.readAvailableResources()))
     expireDeletedVolumes()
     do throws(HostFailure) {
       host.enqueue(.shutdown(try shutdownFiles.activeRequest()))
@@ -59,7 +59,7 @@ final class PressureMonitor {
     }
   }
 
-  func saveProgress(_ progress: NodeShutdown.Progress, of shutdown: NodeShutdown) {
+  func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest) {
     do throws(HostFailure) {
       try shutdownFiles.saveProgress(progress, of: shutdown)
     } catch {
@@ -76,7 +76,7 @@ final class PressureMonitor {
 
   private func removeDeletedVolumes(olderThan age: Duration, then next: @escaping () -> Void) {
     loop.offload(to: workers) { [deletedVolumes] in
-      Result { () throws(Errno) in try deletedVolumes.expire(after: age) }
+      Result { () throws(Errno) in try deletedVolumes.removeExpiredVolumes(after: age) }
     } completion: { [self] outcome in
       if case .failure(let error) = outcome {
         reportError(HostFailure("cannot remove a deleted volume: \(error)"))
@@ -86,19 +86,19 @@ final class PressureMonitor {
   }
 
   /// Deleted volumes are removed before any image or pod.
-  func perform(_ scan: UsageScan) {
+  func perform(_ scan: UsageScanRequest) {
     guard [.nodeBytes, .nodeInodes].contains(scan.signal) else {
       return removeImages(for: scan)
     }
     removeDeletedVolumes(olderThan: .zero) { [self] in removeImages(for: scan) }
   }
 
-  private func removeImages(for scan: UsageScan) {
-    guard hostResources.isUsedByImages(scan.signal) else { return measure(scan) }
-    images.removeUnused { [self] in measure(scan) }
+  private func removeImages(for scan: UsageScanRequest) {
+    guard hostResources.isUsedByImages(scan.signal) else { return measurePodUsage(scan) }
+    images.removeUnusedImages { [self] in measurePodUsage(scan) }
   }
 
-  private func measure(_ scan: UsageScan) {
+  private func measurePodUsage(_ scan: UsageScanRequest) {
     let running = host.core.runningContainers
     loop.offload(to: workers) { [usageScanner] in
       Result { () throws(HostFailure) in try usageScanner.perform(scan, running: running) }
@@ -108,7 +108,7 @@ final class PressureMonitor {
       case .success(let measured): usage = measured
       case .failure(let failure): reportError(failure)
       }
-      host.enqueue(.usageScanned(scan.signal, usage: usage, available: hostResources.read()))
+      host.enqueue(.usageScanned(scan.signal, usage: usage, available: hostResources.readAvailableResources()))
     }
   }
 

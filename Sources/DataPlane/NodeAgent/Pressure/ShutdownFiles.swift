@@ -16,47 +16,47 @@ public struct ShutdownFiles: Sendable {
     progressPath = directory.path + "/shutdown-progress"
   }
 
-  public func request(_ shutdown: NodeShutdown) throws(HostFailure) {
+  public func writeRequest(_ shutdown: NodeShutdownRequest) throws(HostFailure) {
     try write(shutdown.encoded, to: requestPath)
   }
 
-  public func cancel() throws(HostFailure) {
+  public func cancelRequest() throws(HostFailure) {
     for path in [requestPath, progressPath] {
-      try trying(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
+      try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
     }
   }
 
   /// Returns the active shutdown request, ignoring one from before the last reboot.
-  public func activeRequest() throws(HostFailure) -> NodeShutdown? {
-    guard let bytes = try read(requestPath) else { return nil }
-    let boot = try trying(to: "read the boot ID", HostIdentity.bootID)
+  public func activeRequest() throws(HostFailure) -> NodeShutdownRequest? {
+    guard let bytes = try readIfExists(requestPath) else { return nil }
+    let boot = try withHostFailure(to: "read the boot ID", HostIdentity.bootID)
     do throws(PodFileError) {
-      let shutdown = try NodeShutdown(decoding: bytes)
+      let shutdown = try NodeShutdownRequest(decoding: bytes)
       return shutdown.boot == boot ? shutdown : nil
     } catch {
       throw HostFailure(PodDirectoryError.contents(path: requestPath, error).message)
     }
   }
 
-  func saveProgress(_ progress: NodeShutdown.Progress, of shutdown: NodeShutdown)
+  func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest)
     throws(HostFailure)
   {
     try write(Bytes("\(shutdown.id) \(progress.rawValue)\n"), to: progressPath)
   }
 
   /// Returns nil until an agent has started to process this request.
-  public func progress(of shutdown: NodeShutdown) throws(HostFailure) -> NodeShutdown.Progress? {
-    let fields = try read(progressPath)?.text.split(whereSeparator: \.isWhitespace) ?? []
+  public func progress(of shutdown: NodeShutdownRequest) throws(HostFailure) -> NodeShutdownRequest.Progress? {
+    let fields = try readIfExists(progressPath)?.text.split(whereSeparator: \.isWhitespace) ?? []
     guard fields.count == 2, fields[0] == shutdown.id else { return nil }
-    return NodeShutdown.Progress(rawValue: String(fields[1]))
+    return NodeShutdownRequest.Progress(rawValue: String(fields[1]))
   }
 
-  private func read(_ path: String) throws(HostFailure) -> Bytes? {
+  private func readIfExists(_ path: String) throws(HostFailure) -> Bytes? {
     guard Files.exists(path) else { return nil }
-    return try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
+    return try withHostFailure(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
   }
 
   private func write(_ bytes: Bytes, to path: String) throws(HostFailure) {
-    try trying(to: "write \(path)") { () throws(Errno) in try Files.replace(path, with: bytes) }
+    try withHostFailure(to: "write \(path)") { () throws(Errno) in try Files.replace(path, with: bytes) }
   }
 }

@@ -22,7 +22,7 @@ final class ContainerCallRunner {
   ) throws(Errno) {
     self.podsDirectory = podsDirectory
     self.loop = loop
-    self.completion = { completion($0, $0.ignoringFreeze($1)) }
+    self.completion = { completion($0, $0.ignoringFailureWhileFrozen($1)) }
     boot = try HostIdentity.bootID()
     cgroups = try ParentCgroup.discover()
     network = NetworkProber(loop: loop, completeCall: self.completion)
@@ -40,16 +40,16 @@ final class ContainerCallRunner {
     case .inspect(let process):
       let group =
         isContainer
-        ? ContainerCgroups(directory, in: cgroups).group(container: call.spec.name) : nil
+        ? ContainerCgroups(directory, in: cgroups).cgroup(container: call.spec.name) : nil
       let activity = ProcessActivity(of: process, boot: boot, group: group)
       loop.submitLocally { [self] in completion(call, .inspected(activity)) }
     case .exec(let command) where isContainer:
       ContainerExecCommand(command, call, directory: directory, loop: loop)
         .start(runner: runner) { [self] in completion(call, $0) }
     case .exec(let command): executeOnHost(command, for: call, in: directory)
-    case .httpGet(let get): network.request(get, for: call)
-    case .tcpSocket(let host, let port): network.connect(host, port, for: call)
-    case .grpc(let port, let service): network.checkHealth(port, service, for: call)
+    case .httpGet(let get): network.runHTTPProbe(get, for: call)
+    case .tcpSocket(let host, let port): network.runTCPProbe(host, port, for: call)
+    case .grpc(let port, let service): network.runGRPCHealthCheck(port, service, for: call)
     case .sleep(let seconds):
       _ = loop.schedule(after: min(.seconds(seconds), call.timeout)) { [self] in
         completion(call, .succeeded)
@@ -70,7 +70,7 @@ final class ContainerCallRunner {
   private func executeOnHost(
     _ arguments: [String], for call: ContainerCall, in directory: PodDirectory
   ) {
-    let group = cgroups.group(directory.cgroupName(container: call.spec.name))
+    let group = cgroups.descendantCgroup(directory.cgroupName(container: call.spec.name))
     do throws(Errno) {
       let command = try HostExecCommand(
         arguments, call, groupFiles: group.processFiles.filter(Files.exists), loop: loop
@@ -92,7 +92,7 @@ extension ContainerCall {
   fileprivate var isProbe: Bool { [.startup, .readiness, .liveness].contains(purpose) }
 
   /// A probe failure while the pod was frozen does not indicate the pod's health.
-  fileprivate func ignoringFreeze(_ outcome: ContainerCallResult) -> ContainerCallResult {
+  fileprivate func ignoringFailureWhileFrozen(_ outcome: ContainerCallResult) -> ContainerCallResult {
     guard isProbe, case .failed = outcome,
       PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))
     else { return outcome }

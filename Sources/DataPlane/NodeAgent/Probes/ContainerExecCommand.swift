@@ -13,7 +13,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   private let call: ContainerCall
   private let directory: PodDirectory
   private let loop: EventLoop
-  private var result: CommandResult
+  private var result: CommandOutputCollector
   private var frames = SupervisorFrameReader()
   private var connection: TCPConnection?
   private var usesRunner = true
@@ -27,7 +27,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     self.call = call
     self.directory = directory
     self.loop = loop
-    result = CommandResult(of: arguments)
+    result = CommandOutputCollector(of: arguments)
   }
 
   /// `completion` is called once, asynchronously.
@@ -36,7 +36,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     timer = loop.schedule(after: call.timeout) { [self] in
       timer = nil
       connection?.send(SupervisorFrame.kill.encoded)
-      finish(result.timedOut(after: call.timeout))
+      finish(result.timeoutResult(after: call.timeout))
     }
     // The runner exits with the agent, which must not kill a hook or its background processes.
     if call.purpose == .postStart || call.purpose == .preStop { return fallBackToSupervisor() }
@@ -46,7 +46,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   private func sendRequest(for container: String, _ connect: () throws(Errno) -> Socket) {
     guard completion != nil else { return }
     frames = SupervisorFrameReader()
-    result = CommandResult(of: arguments)
+    result = CommandOutputCollector(of: arguments)
     do throws(Errno) {
       connection = try TCPConnection(local: connect(), loop: loop, delegate: self)
       let request = StreamRequest(container: container, command: arguments)
@@ -64,15 +64,15 @@ final class ContainerExecCommand: TCPConnectionDelegate {
       guard ProcessActivity(of: call.process, boot: call.process.boot) != .exited else {
         return finish(.failed("container is not running"))
       }
-      sendRequest(for: call.spec.name, directory.connectToStreams)
+      sendRequest(for: call.spec.name, directory.connectToStreamsSocket)
     }
     usesRunner = false
   }
 
   /// The runner's child reports a failure to execute the program through its output and exit code
   /// 126.
-  private func outcome(exitCode: Int32) -> ContainerCallResult {
-    let outcome = result.exited(code: exitCode)
+  private func callResult(exitCode: Int32) -> ContainerCallResult {
+    let outcome = result.exitResult(code: exitCode)
     guard usesRunner, exitCode == 126, case .failed(let text) = outcome,
       let program = arguments.first, text.hasPrefix("cannot execute \(program): ")
     else { return outcome }
@@ -91,10 +91,10 @@ final class ContainerExecCommand: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     do throws(SupervisorFrameReader.Failure) {
-      for frame in try frames.read(bytes) {
+      for frame in try frames.readFrames(bytes) {
         switch frame {
         case .output(let bytes), .errors(let bytes): result.append(bytes)
-        case .exited(let code): finish(outcome(exitCode: code))
+        case .exited(let code): finish(callResult(exitCode: code))
         case .failed(let message): usesRunner ? connection.abort() : finish(.errored(message))
         case .open, .input, .inputEnd, .resize, .kill: break
         }

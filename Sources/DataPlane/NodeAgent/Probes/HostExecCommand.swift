@@ -8,7 +8,7 @@ import NodeAgentCore
 final class HostExecCommand {
   let process: Process
   private var output: ContainerOutput?
-  private var result: CommandResult
+  private var result: CommandOutputCollector
   private var timer: LoopTimer?
   private let loop: EventLoop
   private var completion: ((ContainerCallResult) -> Void)?
@@ -20,9 +20,9 @@ final class HostExecCommand {
   ) throws(Errno) {
     self.loop = loop
     self.completion = completion
-    result = CommandResult(of: arguments)
+    result = CommandOutputCollector(of: arguments)
     let environment = ContainerEnvironment(Machine.environment).merged(with: call.spec.environment)
-    guard let path = Process.find(arguments[0], path: environment.searchPath) else {
+    guard let path = Process.findExecutable(arguments[0], path: environment.searchPath) else {
       throw .notFound
     }
     let pipe = try Pipe()
@@ -44,16 +44,16 @@ final class HostExecCommand {
 
   /// Call this after the process has been reaped.
   func processExited(_ exit: ProcessExit) {
-    output?.detach()
+    output?.drainAndDiscardRest()
     output = nil
     if let timer { loop.cancel(timer) }
-    finish(result.exited(code: exit.shellCode))
+    finish(result.exitResult(code: exit.shellCode))
   }
 
   private func timedOut(after timeout: Duration) {
     timer = nil
     process.killWithGroup()
-    finish(result.timedOut(after: timeout))
+    finish(result.timeoutResult(after: timeout))
   }
 
   private func finish(_ outcome: ContainerCallResult) {

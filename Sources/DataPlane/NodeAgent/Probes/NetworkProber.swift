@@ -24,7 +24,7 @@ final class NetworkProber {
 
   // MARK: - Requests
 
-  private func client(isSecure: Bool) throws(Errno) -> (HTTPClient, WorkerPool) {
+  private func ensureHTTPClient(isSecure: Bool) throws(Errno) -> (HTTPClient, WorkerPool) {
     if let clients { return (isSecure ? clients.secure : clients.plain, clients.workers) }
     let workers = try WorkerPool(threads: 1)
     var settings = ChannelSettings(workers: workers)
@@ -46,18 +46,18 @@ final class NetworkProber {
     return (isSecure ? created.secure : created.plain, workers)
   }
 
-  func request(_ get: ContainerAction.HTTPGet, for call: ContainerCall) {
+  func runHTTPProbe(_ get: ContainerAction.HTTPGet, for call: ContainerCall) {
     let host = get.host.isEmpty ? call.address : get.host
     let name = host.contains(":") ? "[\(host)]" : host
     let text = "\(get.isSecure ? "https" : "http")://\(name):\(get.port)\(get.path)"
     do throws(URLError) {
-      request(try URL(text), get, for: call, redirects: 0, since: Machine.now())
+      sendProbeRequest(try URL(text), get, for: call, redirects: 0, since: Machine.now())
     } catch {
       loop.submitLocally { [self] in completeCall(call, .failed("\(text): \(error)")) }
     }
   }
 
-  private func request(
+  private func sendProbeRequest(
     _ url: URL, _ get: ContainerAction.HTTPGet, for call: ContainerCall, redirects: Int,
     since start: Instant
   ) {
@@ -76,7 +76,7 @@ final class NetworkProber {
       fields.filter { !$0.value.isEmpty || !["accept", "user-agent"].contains($0.name) })
     let client: HTTPClient
     do throws(Errno) {
-      client = try self.client(isSecure: url.scheme == "https").0
+      client = try self.ensureHTTPClient(isSecure: url.scheme == "https").0
     } catch {
       return loop.submitLocally { [self] in
         completeCall(call, .failed("cannot start a worker thread: \(error)"))
@@ -93,10 +93,10 @@ final class NetworkProber {
             return completeCall(
               call, .failed("Get \"\(next)\": stopped after \(redirects) redirects"))
           }
-          return request(next, get, for: call, redirects: redirects + 1, since: start)
+          return sendProbeRequest(next, get, for: call, redirects: redirects + 1, since: start)
         }
         if !isHook, (300..<400).contains(code) {
-          let body = response.body[0..<min(response.body.count, CommandResult.outputBytesMax)]
+          let body = response.body[0..<min(response.body.count, CommandOutputCollector.outputBytesMax)]
           return completeCall(
             call, .warning("Probe terminated redirects, Response body: \(body.text)"))
         }
@@ -115,13 +115,13 @@ final class NetworkProber {
     guard [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let location = response.fields["location"]?.text
     else { return nil }
-    guard let redirectTarget = try? url.following(location) else { return nil }
+    guard let redirectTarget = try? url.resolvingLocation(location) else { return nil }
     return redirectTarget.host == url.host ? redirectTarget : nil
   }
 
   // MARK: - Connections
 
-  func connect(_ host: String, _ port: Int, for call: ContainerCall) {
+  func runTCPProbe(_ host: String, _ port: Int, for call: ContainerCall) {
     let host = host.isEmpty ? call.address : host
     let number = UInt16(port)
     if let address = SocketHost(host) {
@@ -129,7 +129,7 @@ final class NetworkProber {
     }
     let workers: WorkerPool
     do throws(Errno) {
-      workers = try client(isSecure: false).1
+      workers = try ensureHTTPClient(isSecure: false).1
     } catch {
       return loop.submitLocally { [self] in
         completeCall(call, .failed("cannot start a worker thread: \(error)"))
@@ -138,7 +138,7 @@ final class NetworkProber {
     // The system resolver may block.
     loop.offload(to: workers) { () -> Result<[SocketAddress], ResolveError> in
       do throws(ResolveError) {
-        return .success(try Resolver.resolve(host, port: number))
+        return .success(try HostNameResolver.resolve(host, port: number))
       } catch {
         return .failure(error)
       }
@@ -156,38 +156,38 @@ final class NetworkProber {
 
   private func connect(to address: SocketAddress, for call: ContainerCall) {
     let attempt = ConnectionAttempt { [self] reason in
-      completeCall(call, reason.map { .failed($0.probeMessage(address)) } ?? .succeeded)
+      completeCall(call, reason.map { .failed($0.probeFailureMessage(address)) } ?? .succeeded)
     }
     do throws(Errno) {
       _ = try TCPConnection(to: address, timeout: call.timeout, loop: loop, delegate: attempt)
     } catch {
-      loop.submitLocally { [self] in completeCall(call, .failed(error.probeMessage(address))) }
+      loop.submitLocally { [self] in completeCall(call, .failed(error.probeFailureMessage(address))) }
     }
   }
 
   /// Calls grpc.health.v1.Health/Check. Field 1 of the request is the service name, and field 1 of
   /// the response is its status.
-  func checkHealth(_ port: Int, _ service: String, for call: ContainerCall) {
+  func runGRPCHealthCheck(_ port: Int, _ service: String, for call: ContainerCall) {
     var request = ByteBuffer()
     request.write(string: service, field: 1)
     let endpoint = Endpoint(host: call.address, port: UInt16(port))
     let client = GRPCClient(endpoint, loop: loop, settings: GRPCClientSettings())
-    client.unary(
+    client.startUnaryCall(
       "/grpc.health.v1.Health/Check", request.take(), timeout: call.timeout
     ) { [self] outcome in
       loop.submitLocally { client.close() }
       switch outcome {
       case .failure(let error):
-        completeCall(call, .failed(error.probeMessage(endpoint, timeout: call.timeout)))
+        completeCall(call, .failed(error.probeFailureMessage(endpoint, timeout: call.timeout)))
       case .success(let response):
-        let status = Self.servingStatus(response)
+        let status = Self.parseServingStatus(response)
         let message = "service unhealthy (responded with \"\(status)\")"
         completeCall(call, status == "SERVING" ? .succeeded : .failed(message))
       }
     }
   }
 
-  private static func servingStatus(_ response: Bytes) -> String {
+  private static func parseServingStatus(_ response: Bytes) -> String {
     let names: [UInt64: String] = [1: "SERVING", 2: "NOT_SERVING", 3: "SERVICE_UNKNOWN"]
     var reader = ProtobufReader(response)
     do throws(ProtobufError) {
@@ -230,17 +230,17 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
 // MARK: - Error messages that match the kubelet's
 
 extension Errno {
-  fileprivate func probeMessage(_ address: SocketAddress) -> String {
+  fileprivate func probeFailureMessage(_ address: SocketAddress) -> String {
     "dial tcp \(address): connect: \(description.lowercased())"
   }
 }
 
 extension TCPCloseReason {
-  fileprivate func probeMessage(_ address: SocketAddress) -> String {
+  fileprivate func probeFailureMessage(_ address: SocketAddress) -> String {
     switch self {
-    case .failed(let errno): errno.probeMessage(address)
+    case .failed(let errno): errno.probeFailureMessage(address)
     case .connectTimedOut: "dial tcp \(address): i/o timeout"
-    case .local, .peer: Errno.connectionReset.probeMessage(address)
+    case .local, .peer: Errno.connectionReset.probeFailureMessage(address)
     }
   }
 }
@@ -248,7 +248,7 @@ extension TCPCloseReason {
 extension HTTPClientError {
   fileprivate var probeMessage: String {
     switch self {
-    case .unreachable(.closed(let address, .connection(let errno))): errno.probeMessage(address)
+    case .unreachable(.closed(let address, .connection(let errno))): errno.probeFailureMessage(address)
     case .timedOut: "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
     case .truncated(.peer): "EOF"
     case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
@@ -260,7 +260,7 @@ extension HTTPClientError {
 }
 
 extension GRPCCallError {
-  fileprivate func probeMessage(_ endpoint: Endpoint, timeout: Duration) -> String {
+  fileprivate func probeFailureMessage(_ endpoint: Endpoint, timeout: Duration) -> String {
     let within = "within \(timeout.components.seconds)s"
     return switch self {
     case .status(let status) where status.code == GRPCStatusCode.unimplemented.rawValue:

@@ -41,16 +41,16 @@ public final class ProbeRunner: EventSource {
     try Machine.becomeSubreaper()
     var isDone = false
     let signals = try SignalSource([.child, .terminate], loop: loop) { [self] signal in
-      if signal == .child { reap() } else { isDone = true }
+      if signal == .child { reapChildren() } else { isDone = true }
     }
     try loop.register(listener.rawValue, .readable, self)
     withExtendedLifetime(signals) { loop.run { isDone } }
     for session in sessions.values { session.kill() }
   }
 
-  public func ready(_ readiness: Epoll.Readiness) {
+  public func handleReadiness(_ readiness: Epoll.Readiness) {
     do throws(Errno) {
-      guard let socket = try listener.acceptLocal() else { return }
+      guard let socket = try listener.acceptUnixConnection() else { return }
       _ = try TCPConnection(local: socket, loop: loop, delegate: ProbeSession(runner: self))
     } catch {
       // Exit instead of retrying forever. The agent falls back to the supervisors.
@@ -58,42 +58,42 @@ public final class ProbeRunner: EventSource {
     }
   }
 
-  fileprivate func start(_ request: StreamRequest, for session: ProbeSession) throws(HostFailure) {
+  fileprivate func startCommand(_ request: StreamRequest, for session: ProbeSession) throws(HostFailure) {
     guard let target = ProbeTarget(request.container), !request.command.isEmpty else {
       throw HostFailure("the request must specify a container and a command")
     }
-    let entry = try entry(for: request.command, in: target)
-    try trying(to: "enter the container") { () throws(Errno) in
+    let entry = try makeContainerEntry(for: request.command, in: target)
+    try withHostFailure(to: "enter the container") { () throws(Errno) in
       let mainProcess = try ProcessDescriptor(pid: target.process.pid)
       // The PID may have been reused, so check the identity after opening the handle.
       guard try target.process.isAlive(boot: boot) else { throw .noProcess }
-      sessions[try session.start(entry, alongside: mainProcess, loop: loop).pid] = session
+      sessions[try session.startProcess(entry, alongside: mainProcess, loop: loop).pid] = session
     }
   }
 
-  private func entry(
+  private func makeContainerEntry(
     for command: [String], in target: ProbeTarget
-  ) throws(HostFailure) -> ContainerEntry {
+  ) throws(HostFailure) -> ContainerExecSpecification {
     let directory = PodDirectory("\(podsDirectory)/\(target.uid)")
     let bundle = ContainerBundle(directory, container: target.container)
-    let process = try bundle.process()
-    var entry = ContainerEntry()
-    entry.cgroupFiles = groupFiles(of: target, in: directory)
+    let process = try bundle.readProcessSettings()
+    var entry = ContainerExecSpecification()
+    entry.cgroupFiles = cgroupFilePaths(of: target, in: directory)
     guard process.allowsDirectEntry, !entry.cgroupFiles.isEmpty,
-      AttemptDirectory(pod: directory, container: target.container).allowsDirectEntry
+      ContainerAttemptDirectory(pod: directory, container: target.container).allowsDirectEntry
     else { throw HostFailure("commands in this container must be run through its OCI runtime") }
     if process.appArmorProfile != appArmorProfile {
-      try trying(to: "select the AppArmor profile") { () throws(Errno) in
+      try withHostFailure(to: "select the AppArmor profile") { () throws(Errno) in
         try AppArmorProfile.selectForExec(process.appArmorProfile)
       }
       appArmorProfile = process.appArmorProfile
     }
     if process.hasSeccompFilter {
-      entry.seccompFilter = try trying(to: "read the seccomp filter") { () throws(Errno) in
+      entry.seccompFilter = try withHostFailure(to: "read the seccomp filter") { () throws(Errno) in
         try Files.read(bundle.seccompFilterPath)
       }
     }
-    entry.programs = process.candidates(for: command[0])
+    entry.programs = process.candidatePaths(for: command[0])
     entry.arguments = command
     entry.environment = process.environment
     entry.directory = process.directory
@@ -109,18 +109,18 @@ public final class ProbeRunner: EventSource {
 
   /// Only these paths are cached, because a cached environment would leak to other containers'
   /// probes.
-  private func groupFiles(of target: ProbeTarget, in directory: PodDirectory) -> [String] {
+  private func cgroupFilePaths(of target: ProbeTarget, in directory: PodDirectory) -> [String] {
     if let cached = groupFiles[target.process] { return cached }
     if groupFiles.count == Self.cacheEntriesMax { groupFiles.removeAll() }
-    let files = ContainerCgroups(directory, in: cgroups).group(container: target.container)
+    let files = ContainerCgroups(directory, in: cgroups).cgroup(container: target.container)
       .threadJoinFiles
     groupFiles[target.process] = files
     return files
   }
 
-  private func reap() {
+  private func reapChildren() {
     do throws(Errno) {
-      while let (pid, exit) = try Process.pollAny() {
+      while let (pid, exit) = try Process.reapAnyExitedChild() {
         sessions.removeValue(forKey: pid)?.processExited(exit)
       }
     } catch {
@@ -145,23 +145,23 @@ private final class ProbeSession: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     do {
-      guard self.connection == nil, case .open(let request) = try frames.read(bytes).first else {
+      guard self.connection == nil, case .open(let request) = try frames.readFrames(bytes).first else {
         return
       }
       self.connection = connection
-      try runner.start(request, for: self)
+      try runner.startCommand(request, for: self)
     } catch {
       let message = (error as? HostFailure)?.message ?? "invalid request"
       connection.write(SupervisorFrame.failed(message).encoded)
     }
   }
 
-  func start(
-    _ entry: ContainerEntry, alongside mainProcess: borrowing ProcessDescriptor, loop: EventLoop
+  func startProcess(
+    _ entry: ContainerExecSpecification, alongside mainProcess: borrowing ProcessDescriptor, loop: EventLoop
   ) throws(Errno) -> Process {
     let pipe = try Pipe()
     output = try ContainerOutput(pipe.reader.duplicate(), loop: loop) { [weak self] bytes, _ in
-      guard let self, !bytes.isEmpty, sentBytes < CommandResult.outputBytesMax else { return }
+      guard let self, !bytes.isEmpty, sentBytes < CommandOutputCollector.outputBytesMax else { return }
       sentBytes += bytes.count
       connection?.write(SupervisorFrame.output(bytes).encoded)
     }
@@ -172,7 +172,7 @@ private final class ProbeSession: TCPConnectionDelegate {
 
   func processExited(_ exit: ProcessExit) {
     process = nil
-    output?.detach()
+    output?.drainAndDiscardRest()
     connection?.write(SupervisorFrame.exited(code: exit.shellCode).encoded)
   }
 

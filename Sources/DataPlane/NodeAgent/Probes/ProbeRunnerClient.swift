@@ -14,7 +14,7 @@ final class ProbeRunnerClient {
   private var socketPath: String { Files.directory(of: podsDirectory) + "/probes" }
 
   func connect() throws(Errno) -> Socket {
-    if process == nil { process = try start() }
+    if process == nil { process = try startRunnerProcess() }
     return try Socket.connect(toPath: socketPath)
   }
 
@@ -23,7 +23,7 @@ final class ProbeRunnerClient {
   }
 
   /// Starts the runner. The socket is already listening, so clients need not wait for the start.
-  private func start() throws(Errno) -> Process {
+  private func startRunnerProcess() throws(Errno) -> Process {
     let program = try Mounts.readOnlyView(of: "/proc/self/exe")
     let listener = try Socket.listen(atPath: socketPath)
     try Files.setMode(socketPath, 0o600)

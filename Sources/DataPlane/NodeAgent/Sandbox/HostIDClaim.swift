@@ -6,7 +6,7 @@ import NodeAgentCore
 /// The claim is a link in /run that is named after the range and points to the pod's record. Only
 /// one pod, of any node or cluster, can create it. The record stores the range and survives a
 /// reboot, so that the pod gets the IDs that own its files again.
-struct HostIDClaim {
+struct HostIDRangeAllocation {
   let recordPath: String
   var claimsDirectory = "/run"
   /// Range `n` starts at ID `n` × 65,536. Neither useradd nor systemd allocates these ranges, and
@@ -14,8 +14,8 @@ struct HostIDClaim {
   var ranges: Range<UInt16> = 0x7000..<0x7FFE
 
   /// Claims a free range, or returns the one that the pod already has.
-  func ensure() throws(HostFailure) -> Range<UInt32> {
-    let range = try trying(to: "allocate user IDs in \(claimsDirectory)", claimAny)
+  func ensureRange() throws(HostFailure) -> Range<UInt32> {
+    let range = try withHostFailure(to: "allocate user IDs in \(claimsDirectory)", claimAnyRange)
     guard let range else {
       throw HostFailure(
         "cannot create a user namespace for the pod (hostUsers: false): all \(ranges.count) "
@@ -29,26 +29,26 @@ struct HostIDClaim {
     try Files.remove(claimPath(range))
   }
 
-  private func claimAny() throws(Errno) -> UInt16? {
+  private func claimAnyRange() throws(Errno) -> UInt16? {
     if let range = try recordedRange() {
       if try isOwned(range) { return range }
-      if try claim(range) { return range }
+      if try tryClaimRange(range) { return range }
     }
     // A random start rarely picks the range of a pod that was just deleted or has not restarted
     // yet.
-    let start = Int(Machine.randomWord() % UInt64(ranges.count))
+    let start = Int(Machine.randomUInt64() % UInt64(ranges.count))
     for range in [ranges.dropFirst(start), ranges.prefix(start)].joined() {
       // Write the record first, so that a crash never leaks an unrecorded claim.
       try Files.removeTree(recordPath)
-      try Files.makeLink(recordPath, to: String(range))
-      if try claim(range) { return range }
+      try Files.makeSymbolicLink(recordPath, to: String(range))
+      if try tryClaimRange(range) { return range }
     }
     return nil
   }
 
-  private func claim(_ range: UInt16) throws(Errno) -> Bool {
+  private func tryClaimRange(_ range: UInt16) throws(Errno) -> Bool {
     try ignoringErrno(.exists) { () throws(Errno) in
-      try Files.makeLink(claimPath(range), to: recordPath)
+      try Files.makeSymbolicLink(claimPath(range), to: recordPath)
     } != nil
   }
 

@@ -5,7 +5,7 @@ extension NodeDirectory {
   func sharedContainer(named name: String, boot: String) throws(HostFailure)
     -> (sandbox: Sandbox, pid: Int32)
   {
-    for pod in try pods().sorted(by: { $0.uid < $1.uid }) {
+    for pod in try listPodDirectories().sorted(by: { $0.uid < $1.uid }) {
       // Another pod's damaged files must not prevent this container from starting.
       guard let desiredState = try? pod.readDesiredState(), let sandbox = desiredState.sandbox
       else { continue }

@@ -13,18 +13,18 @@ extension PodSandbox {
 
   /// Writes the sysctls, resolv.conf and hosts once for each sandbox. Later calls do nothing, which
   /// preserves the pod's own changes.
-  func complete(
+  func writeSysctlsAndNameFiles(
     _ sandbox: Sandbox, _ spec: SandboxSpec, addresses: [String], settings: NetworkSettings
   ) throws(HostFailure) {
     guard !isCompleted else { return }
     for sysctl in spec.effectiveSysctls { try Self.apply(sysctl, in: sandbox) }
-    let resolver = spec.resolver(host: try Self.hostResolver(spec, settings), settings: settings)
+    let resolver = spec.resolverConfiguration(host: try Self.readHostResolverConfiguration(spec, settings), settings: settings)
     let hosts =
       spec.usesHostNetwork
-      ? spec.hostsFile(ofHost: try SmallFile.read(at: "/etc/hosts")?.text ?? "")
+      ? spec.hostsFile(ofHost: try SmallStateFile.read(at: "/etc/hosts")?.text ?? "")
       : spec.hostsFile(addresses: addresses)
     for (file, text) in [(resolverPath, resolver.text), (hostsPath, hosts), (completedPath, "")] {
-      try SmallFile.write(Bytes(text), at: file)
+      try SmallStateFile.write(Bytes(text), at: file)
     }
   }
 
@@ -35,8 +35,8 @@ extension PodSandbox {
       throw HostFailure(
         "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
-    try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
-      try Namespaces.within(kind, at: namespacePath) { () throws(Errno) in
+    try withHostFailure(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
+      try Namespaces.withNamespace(kind, at: namespacePath) { () throws(Errno) in
         // The kernel accepts only part of a value that has too many fields.
         let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
         guard try Files.open(sysctl.path, .write).writeSome(value) == value.count else {
@@ -46,17 +46,17 @@ extension PodSandbox {
     }
   }
 
-  private static func hostResolver(
+  private static func readHostResolverConfiguration(
     _ spec: SandboxSpec, _ settings: NetworkSettings
   ) throws(HostFailure) -> ResolverConfiguration {
     if let file = settings.resolverFile {
-      return try trying(to: "read \(file) (the node agent's --resolv-conf)") { () throws(Errno) in
+      return try withHostFailure(to: "read \(file) (the node agent's --resolv-conf)") { () throws(Errno) in
         ResolverConfiguration(parsing: file.isEmpty ? "" : try Files.read(file).text)
       }
     }
-    let host = ResolverConfiguration(parsing: try SmallFile.read(at: hostResolverPath)?.text ?? "")
+    let host = ResolverConfiguration(parsing: try SmallStateFile.read(at: hostResolverPath)?.text ?? "")
     guard host.isLoopbackOnly, !spec.usesHostNetwork,
-      let upstream = try SmallFile.read(at: upstreamResolverPath)
+      let upstream = try SmallStateFile.read(at: upstreamResolverPath)
     else { return host }
     return ResolverConfiguration(parsing: upstream.text)
   }

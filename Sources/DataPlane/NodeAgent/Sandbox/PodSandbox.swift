@@ -33,13 +33,13 @@ struct PodSandbox: Sendable {
   private var sharedMemoryPath: String { path + "/shm" }
   private var usersPath: String { path + "/user" }
   private var idPath: String { path + "/id" }
-  private var hostIDs: HostIDClaim { HostIDClaim(recordPath: path + "/host-ids") }
+  private var hostIDs: HostIDRangeAllocation { HostIDRangeAllocation(recordPath: path + "/host-ids") }
 
   /// Returns the existing sandbox, or creates one with a new ID.
   func ensure(_ spec: SandboxSpec) throws(HostFailure) -> Sandbox {
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path) }
-    var sandbox = layout(spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensure())
-    return try trying(to: "create the pod sandbox in \(path)") { () throws(Errno) in
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path) }
+    var sandbox = makeSandboxLayout(spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
+    return try withHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
       // The ID includes the boot ID, because a pod that shares all namespaces with the host has no
       // mount whose absence would reveal a reboot.
       let boot = try Machine.bootID().filter(\.isHexDigit)
@@ -47,7 +47,7 @@ struct PodSandbox: Sendable {
         sandbox.network, sandbox.ipc, sandbox.uts, sandbox.users?.path,
         spec.usesHostIPC ? nil : sharedMemoryPath,
       ].compactMap { $0 }
-      if let id = try recordedID(), id.hasSuffix(boot), mounts.allSatisfy(Mounts.isMountPoint) {
+      if let id = try readSandboxID(), id.hasSuffix(boot), mounts.allSatisfy(Mounts.isMountPoint) {
         sandbox.id = id
         return sandbox
       }
@@ -56,44 +56,44 @@ struct PodSandbox: Sendable {
       }
       try createNamespaces(of: sandbox, hostname: spec.hostname)
       try createFiles(spec, owner: sandbox.users?.firstHostID)
-      sandbox.id = Hex.digits(Machine.randomWord()) + boot
-      try Files.makeLink(idPath, to: sandbox.id)
+      sandbox.id = Hex.zeroPadded(Machine.randomUInt64()) + boot
+      try Files.makeSymbolicLink(idPath, to: sandbox.id)
       return sandbox
     }
   }
 
   /// Releases the namespaces, as a reboot would. The record of the host IDs that own the files is
   /// kept.
-  func release() throws(HostFailure) {
+  func releaseNamespaces() throws(HostFailure) {
     guard Files.exists(path) else { return }
-    try trying(to: "release the namespaces in \(path)") { () throws(Errno) in
+    try withHostFailure(to: "release the namespaces in \(path)") { () throws(Errno) in
       try Files.removeTree(idPath)
       let names = try Files.list(path)
-      try PrivateSubnets.disconnect(namespacePath(.network), sandboxFiles: names)
+      try PrivateSubnets.disconnectPod(namespacePath(.network), sandboxFiles: names)
       for name in names { try Mounts.detach("\(path)/\(name)") }
       try hostIDs.release()
     }
   }
 
   func remove() throws(HostFailure) {
-    try release()
-    try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try releaseNamespaces()
+    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }
 
   /// Returns the network namespace of the sandbox `id`, or nil if that sandbox no longer exists.
-  func network(ofSandbox id: String) throws(HostFailure) -> String? {
-    let currentID = try trying(to: "read \(idPath)", recordedID)
+  func networkNamespacePath(ofSandbox id: String) throws(HostFailure) -> String? {
+    let currentID = try withHostFailure(to: "read \(idPath)", readSandboxID)
     return currentID == id && Mounts.isMountPoint(namespacePath(.network))
       ? namespacePath(.network) : nil
   }
 
   private func namespacePath(_ kind: Namespaces.Kind) -> String { path + "/" + kind.rawValue }
 
-  private func recordedID() throws(Errno) -> String? {
+  private func readSandboxID() throws(Errno) -> String? {
     try ignoringErrno(.notFound) { () throws(Errno) in try Files.linkTarget(idPath) }
   }
 
-  private func layout(_ spec: SandboxSpec, hostIDs: Range<UInt32>?) -> Sandbox {
+  private func makeSandboxLayout(_ spec: SandboxSpec, hostIDs: Range<UInt32>?) -> Sandbox {
     var sandbox = Sandbox(id: "")
     if !spec.usesHostNetwork {
       (sandbox.network, sandbox.uts) = (namespacePath(.network), namespacePath(.uts))
@@ -125,8 +125,8 @@ struct PodSandbox: Sendable {
     }
     if let network = sandbox.network {
       try Namespaces.create(.network, at: network, ownedBy: owner)
-      var kernel = try NetlinkSocket.routes(in: network)
-      try kernel.perform([NetworkLink.setUp(index: NetworkLink.loopbackIndex)])
+      var kernel = try NetlinkSocket.openRouteSocket(in: network)
+      try kernel.sendRequests([NetworkLink.linkUpRequest(index: NetworkLink.loopbackIndex)])
     }
   }
 

@@ -4,9 +4,9 @@ import NodeAgentCore
 
 /// Reads and writes small state files that describe mounts, links and routes. They are written in
 /// place and never synced, because a power failure also removes what they describe.
-enum SmallFile {
+enum SmallStateFile {
   static func read(at path: String) throws(HostFailure) -> Bytes? {
-    try trying(to: "read \(path)") { () throws(Errno) in
+    try withHostFailure(to: "read \(path)") { () throws(Errno) in
       try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(path) }
     }
   }
@@ -20,7 +20,7 @@ enum SmallFile {
   }
 
   static func write(_ bytes: Bytes, at path: String) throws(HostFailure) {
-    try trying(to: "write \(path)") { () throws(Errno) in
+    try withHostFailure(to: "write \(path)") { () throws(Errno) in
       // Truncating first would lose the contents in a crash, and make ext4 flush the file
       // immediately.
       let file = try Files.open(path, [.write, .create])
@@ -30,6 +30,6 @@ enum SmallFile {
   }
 
   static func remove(at path: String) throws(HostFailure) {
-    try trying(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
+    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
   }
 }

@@ -25,7 +25,7 @@ struct PodConnector {
 
   /// Returns an established connection to the pod's supervisor.
   func connectToSupervisor(for delegate: any TCPConnectionDelegate) throws(Errno) -> TCPConnection {
-    try TCPConnection(local: directory.connectToStreams(), loop: loop, delegate: delegate)
+    try TCPConnection(local: directory.connectToStreamsSocket(), loop: loop, delegate: delegate)
   }
 
   /// Starts a connection from the pod's network namespace. Returns nil if no container is running.
@@ -44,6 +44,6 @@ struct PodConnector {
       return nil
     }
     guard let namespace = desiredState.sandbox?.network else { return try dial() }
-    return try Namespaces.within(network: namespace, dial)
+    return try Namespaces.withNamespace(network: namespace, dial)
   }
 }

@@ -7,13 +7,13 @@ import Transport
 /// applies backpressure: each side is read only while the other is not congested.
 ///
 /// Use it only on the loop's thread.
-final class SessionConnection {
+final class StreamSessionRunner {
   private var session: StreamSession
   private let connector: PodConnector
   private let logger: Logger
   private let onEnd: () -> Void
   private var client: Channel?
-  private var links: [LinkID: SessionLink] = [:]
+  private var links: [PodConnectionID: SessionPodConnection] = [:]
   private var lastActivity: Instant
   private var idleCheck: RepeatingTimer?
 
@@ -61,7 +61,7 @@ final class SessionConnection {
     case .send(let bytes): client?.send(bytes)
     case .link(let id, let command):
       if case .connect = command {
-        links[id] = SessionLink(id, connector: connector, session: self)
+        links[id] = SessionPodConnection(id, connector: connector, session: self)
         links[id]?.isPaused = client?.isCongested == true
       }
       let link = command == .disconnect ? links.removeValue(forKey: id) : links[id]
@@ -91,7 +91,7 @@ final class SessionConnection {
   }
 }
 
-extension SessionConnection: ChannelDelegate {
+extension StreamSessionRunner: ChannelDelegate {
   func opened(_ channel: Channel) {
     client = channel
     channel.deliverInputAfterReset()

@@ -8,11 +8,11 @@ import NodeAgentCore
 ///     connecting (to 127.0.0.1, then to ::1) -> connected -> closed
 ///
 /// Use it only on the loop's thread.
-final class SessionLink {
-  private let id: LinkID
+final class SessionPodConnection {
+  private let id: PodConnectionID
   private let connector: PodConnector
   /// Nil after the session has disconnected the link.
-  private weak var session: SessionConnection?
+  private weak var session: StreamSessionRunner?
   private var connection: TCPConnection?
   private var isConnected = false
   private var isToSupervisor = false
@@ -30,21 +30,21 @@ final class SessionLink {
   private static let deliveryTimeout = Duration.seconds(3600)
 
   var isPaused = false {
-    didSet { applyPause() }
+    didSet { pauseOrResumeReading() }
   }
 
   var isCongested: Bool {
     pendingOutput.count > PodConnector.watermarks.high || connection?.isCongested == true
   }
 
-  init(_ id: LinkID, connector: PodConnector, session: SessionConnection) {
+  init(_ id: PodConnectionID, connector: PodConnector, session: StreamSessionRunner) {
     self.id = id
     self.connector = connector
     self.session = session
   }
 
   /// Executes a command. Events are delivered to the session asynchronously.
-  func perform(_ command: LinkCommand) {
+  func perform(_ command: PodConnectionCommand) {
     switch command {
     case .connect(.supervisor):
       isToSupervisor = true
@@ -92,11 +92,11 @@ final class SessionLink {
       connection = try connector.connect(to: address, for: self)
       if connection == nil { reportUnreachable("the pod is not running") }
     } catch {
-      connectFailed(address, because: "\(error)")
+      handleConnectFailure(address, because: "\(error)")
     }
   }
 
-  private func connectFailed(_ address: SocketAddress, because reason: String) {
+  private func handleConnectFailure(_ address: SocketAddress, because reason: String) {
     failures.append("dial tcp \(address): connect: \(reason.lowercased())")
     tryNextAddress()
   }
@@ -107,19 +107,19 @@ final class SessionLink {
     }
   }
 
-  private func applyPause() {
+  private func pauseOrResumeReading() {
     if isPaused { connection?.pauseReading() } else { connection?.resumeReading() }
   }
 }
 
-extension SessionLink: TCPConnectionDelegate {
+extension SessionPodConnection: TCPConnectionDelegate {
   func connected(_ connection: TCPConnection) {
     self.connection = connection
     isConnected = true
     connection.drainsInputOnClose = true
     connection.write(pendingOutput.take())
     if hasOutputEnded { connection.shutdownOutput() }
-    applyPause()
+    pauseOrResumeReading()
     session?.updateBackpressure()
   }
 
@@ -141,8 +141,8 @@ extension SessionLink: TCPConnectionDelegate {
     // A server may accept and reset the connection before this side polls it. It was still
     // reachable.
     case .failed(let errno) where !isConnected && errno != .connectionReset:
-      connectFailed(connection.peerAddress, because: "\(errno)")
-    case .connectTimedOut: connectFailed(connection.peerAddress, because: "connection timed out")
+      handleConnectFailure(connection.peerAddress, because: "\(errno)")
+    case .connectTimedOut: handleConnectFailure(connection.peerAddress, because: "connection timed out")
     case .failed, .local, .peer: session.handle(.link(id, .closed))
     }
   }

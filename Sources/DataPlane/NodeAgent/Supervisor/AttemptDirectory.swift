@@ -7,13 +7,13 @@ import NodeAgentCore
 /// The directory is created first and removed last, so its presence shows a later supervisor that
 /// there is something to adopt or clean up. Nothing in it is synced, because it describes
 /// processes, which a power failure also terminates.
-struct AttemptDirectory {
+struct ContainerAttemptDirectory {
   let pod: PodDirectory
   let container: String
 
-  static func all(in pod: PodDirectory) throws(Errno) -> [AttemptDirectory] {
+  static func listDirectories(in pod: PodDirectory) throws(Errno) -> [ContainerAttemptDirectory] {
     guard Files.exists(pod.attemptsPath) else { return [] }
-    return try Files.list(pod.attemptsPath).map { AttemptDirectory(pod: pod, container: $0) }
+    return try Files.list(pod.attemptsPath).map { ContainerAttemptDirectory(pod: pod, container: $0) }
   }
 
   var path: String { "\(pod.attemptsPath)/\(container)" }
@@ -27,7 +27,7 @@ struct AttemptDirectory {
   /// The container's ID and the program of its OCI runtime. It is nil for a host process, and for a
   /// container that an earlier release created, which always uses runc.
   var runtime: (id: String, program: String)? {
-    Files.kernelText(path + "/runtime").split(atFirst: " ").map {
+    Files.readKernelFile(path + "/runtime").split(atFirst: " ").map {
       (String($0.before), String($0.after))
     }
   }
@@ -38,11 +38,11 @@ struct AttemptDirectory {
     [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(runtime?.program ?? RuntimeHandlers.runc)
   }
 
-  func writeRuntime(id: String, program: String) throws(Errno) {
+  func writeRuntimeInfo(id: String, program: String) throws(Errno) {
     try Files.replaceUnsynced(path + "/runtime", with: Bytes("\(id) \(program)"))
   }
 
-  func fifo(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
+  func fifoPath(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
   /// The exit record is outside the directory, because the observed state is saved only after the
   /// cleanup.

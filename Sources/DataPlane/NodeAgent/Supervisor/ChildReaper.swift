@@ -26,7 +26,7 @@ final class ChildReaper {
   }
 
   /// Call this on SIGCHLD, on the main thread. `other` is called for children that have no watcher.
-  func reap(other: (Int32, ProcessExit) -> Void = { _, _ in }) {
+  func reapChildren(other: (Int32, ProcessExit) -> Void = { _, _ in }) {
     while let (child, exit) = Process.peekExitedChild() {
       if let handler = handlers.removeValue(forKey: child.pid) {
         handler(exit)

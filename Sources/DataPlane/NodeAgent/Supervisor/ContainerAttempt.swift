@@ -9,20 +9,20 @@ final class ContainerAttempt {
   private let spec: ContainerSpec
   private let number: Int
   private let context: SupervisorContext
-  private let directory: AttemptDirectory
+  private let directory: ContainerAttemptDirectory
   private let driver: any ContainerDriver
   private let streams: ContainerStreams
-  private let report: (PodSupervision.Event) -> Void
+  private let report: (PodSupervisorCore.Event) -> Void
   /// The container's main process, while it is monitored.
   private var process: ProcessIdentity?
   /// These two monitor an adopted process, which is not a child.
   private var watcher: ProcessWatcher?
   private var handle: ProcessDescriptor?
-  private var commands: [Command] = []
+  private var commands: [WeakExecProcess] = []
   /// The runtime ID of a container whose program waits for a client to attach.
   private var deferredRuntimeID: String?
 
-  private struct Command {
+  private struct WeakExecProcess {
     weak var process: ExecProcess?
   }
 
@@ -32,19 +32,19 @@ final class ContainerAttempt {
   init(
     _ spec: ContainerSpec, number: Int, qosClass: PodResources.QoSClass,
     _ context: SupervisorContext,
-    report: @escaping (PodSupervision.Event) -> Void
+    report: @escaping (PodSupervisorCore.Event) -> Void
   ) throws(HostFailure) {
     self.spec = spec
     self.number = number
     self.context = context
     self.report = report
-    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    directory = ContainerAttemptDirectory(pod: context.directory, container: spec.name)
     if let oci = spec.oci {
       driver = try RuncDriver(spec, oci, context)
     } else {
       driver = try HostProcessDriver(spec, in: context.directory, oomScore: qosClass.oomScore())
     }
-    streams = try trying(to: "open the container's log") { () throws(Errno) in
+    streams = try withHostFailure(to: "open the container's log") { () throws(Errno) in
       try ContainerStreams(spec, attempt: number, context)
     }
   }
@@ -54,15 +54,15 @@ final class ContainerAttempt {
   /// Reports `spawned` or `startFailed`, unless it throws.
   func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
     // The previous cleanup failed.
-    if directory.exists { try ContainerCleanup.remove(directory, process: nil, boot: context.boot) }
-    let stdio = try trying(to: "create the container's standard streams") { () throws(Errno) in
+    if directory.exists { try ContainerCleanup.removeAttempt(directory, process: nil, boot: context.boot) }
+    let stdio = try withHostFailure(to: "create the container's standard streams") { () throws(Errno) in
       try Files.makeDirectories(directory.path)
       return try streams.makeStandardIO()
     }
-    try driver.create(stdio, in: pod) { [self] outcome in
+    try driver.createMainProcess(stdio, in: pod) { [self] outcome in
       do throws(HostFailure) {
         let launch = try outcome.get()
-        try trying(to: "monitor the container") { () throws(Errno) in try watch(launch) }
+        try withHostFailure(to: "monitor the container") { () throws(Errno) in try watch(launch) }
       } catch {
         report(.startFailed(name: spec.name, attempt: number, message: error.message))
       }
@@ -75,18 +75,18 @@ final class ContainerAttempt {
     process = child
     report(.spawned(name: spec.name, attempt: number, child, runtimeID: launch.runtimeID))
     context.children.watch(child.pid) { [self] exit in
-      report(.exited(name: spec.name, recordExit(child, ProcessExitStatus(exit))))
+      report(.exited(name: spec.name, completeAndSaveExitStatus(child, ProcessExitStatus(exit))))
     }
   }
 
   /// Adopts a process that a previous supervisor recorded.
-  func adopt(_ orphan: ProcessIdentity) throws(Errno) -> PodSupervision.RecoveredContainer {
+  func adopt(_ orphan: ProcessIdentity) throws(Errno) -> PodSupervisorCore.RecoveredContainer {
     do throws(Errno) {
       try streams.reconnect()
       if try orphan.waitForExit(within: .zero, boot: context.boot) { throw .noProcess }
-      handle = try orphan.handle(boot: context.boot)
+      handle = try orphan.openProcessDescriptor(boot: context.boot)
       watcher = try ProcessWatcher(pid: orphan.pid, loop: context.loop) { [self] in
-        report(.exited(name: spec.name, recordExit(orphan, exitStatus(of: orphan))))
+        report(.exited(name: spec.name, completeAndSaveExitStatus(orphan, exitStatus(of: orphan))))
       }
       process = orphan
       return .alive
@@ -95,8 +95,8 @@ final class ContainerAttempt {
       // which are now broken.
       guard error == .noProcess || error == .notFound else { throw error }
       let end =
-        try orphan.hasExecuted() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)
-      return recordExit(orphan, end).map { .exited($0) } ?? .needsCleanup
+        try orphan.hasCalledExec() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)
+      return completeAndSaveExitStatus(orphan, end).map { .exited($0) } ?? .needsCleanup
     }
   }
 
@@ -106,14 +106,14 @@ final class ContainerAttempt {
       return
     }
     context.tryOrLog("link the log of container \(spec.name) in \(PodLogFiles.linksDirectory)") {
-      try streams.log.link(containerID: runtimeID.isEmpty ? processID : runtimeID)
+      try streams.log.createContainerLogLink(containerID: runtimeID.isEmpty ? processID : runtimeID)
     }
     let fail = { [report, name = spec.name, number] (failure: HostFailure) in
       report(.startFailed(name: name, attempt: number, message: failure.message))
     }
     do throws(HostFailure) {
-      let hasExecuted = try trying(to: "inspect the container") { () throws(Errno) in
-        try process?.hasExecuted() ?? true
+      let hasExecuted = try withHostFailure(to: "inspect the container") { () throws(Errno) in
+        try process?.hasCalledExec() ?? true
       }
       try driver.unpause(runtimeID: runtimeID, hasExecuted: hasExecuted, onFailure: fail)
     } catch {
@@ -124,12 +124,12 @@ final class ContainerAttempt {
   /// An ID for a host process. Log collectors expect 64 hexadecimal digits in the name of a link.
   private var processID: String {
     let parts: [UInt64] = [0, 0, UInt64(clamping: process?.pid ?? 0), process?.startTicks ?? 0]
-    return parts.map { Hex.digits($0) }.joined()
+    return parts.map { Hex.zeroPadded($0) }.joined()
   }
 
   // MARK: - Running
 
-  func send(_ signal: PodSupervision.StopSignal) {
+  func send(_ signal: PodSupervisorCore.StopSignal) {
     guard let process else { return }
     context.tryOrLog("signal container \(spec.name)") { try driver.send(signal, to: process) }
   }
@@ -141,22 +141,22 @@ final class ContainerAttempt {
       session.target = streams
       streams.attach(session)
       if let id = deferredRuntimeID.take() { unpause(runtimeID: id) }
-      return session.targetIsReady()
+      return session.startStreaming()
     }
-    let exec = ContainerControl.Exec(request.command)
+    let exec = ContainerControl.ExecOptions(request.command)
     try spec.authorize(exec)
     if let name = exec.signal {
       guard let signal = Signal(stopSignal: name) else {
         throw HostFailure("unknown signal \(name)")
       }
-      try trying(to: "send \(name)") { () throws(Errno) in
+      try withHostFailure(to: "send \(name)") { () throws(Errno) in
         try process?.signal(signal, boot: context.boot)
       }
       return session.finish(.exited(code: 0))
     }
     let command = ExecProcess(for: session, context)
     session.target = command
-    commands = commands.filter { $0.process != nil } + [Command(process: command)]
+    commands = commands.filter { $0.process != nil } + [WeakExecProcess(process: command)]
     try command.start(request, by: driver)
   }
 
@@ -164,13 +164,13 @@ final class ContainerAttempt {
 
   /// Reads the zombie before the exit record, because the agent writes that record before it reaps.
   private func exitStatus(of orphan: ProcessIdentity) -> ProcessExitStatus? {
-    let unreaped = Process.exit(ofZombie: orphan.pid, startTicks: orphan.startTicks)
+    let unreaped = Process.exitStatus(ofZombie: orphan.pid, startTicks: orphan.startTicks)
     return directory.recordedExit(of: orphan)
       ?? (unreaped ?? handle?.exit).map(ProcessExitStatus.init)
   }
 
   /// Completes the exit status with data that the cleanup will destroy, and saves it.
-  private func recordExit(_ exited: ProcessIdentity, _ end: ProcessExitStatus?)
+  private func completeAndSaveExitStatus(_ exited: ProcessIdentity, _ end: ProcessExitStatus?)
     -> ProcessExitStatus?
   {
     process = nil
@@ -193,7 +193,7 @@ final class ContainerAttempt {
     if let process { context.children.unwatch(process.pid) }
     watcher?.cancel()
     watcher = nil
-    context.tryOrLog("stop runc") { try driver.cancel() }
+    context.tryOrLog("stop runc") { try driver.cancelStart() }
     for command in commands { command.process?.kill() }
     streams.close(code: Self.unknownCode)
   }

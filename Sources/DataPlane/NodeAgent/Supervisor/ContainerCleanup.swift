@@ -6,30 +6,30 @@ public import NodeAgentCore
 /// state. It blocks, needs only the pod's directory, and is idempotent.
 public enum ContainerCleanup {
   /// Cleans up all containers of a pod. No supervisor may hold the pod's lock.
-  public static func remove(_ pod: PodDirectory) throws(HostFailure) {
-    let (boot, directories) = try trying(to: "inspect \(pod.path)") { () throws(Errno) in
-      (try HostIdentity.bootID(), try AttemptDirectory.all(in: pod))
+  public static func removeAllContainers(_ pod: PodDirectory) throws(HostFailure) {
+    let (boot, directories) = try withHostFailure(to: "inspect \(pod.path)") { () throws(Errno) in
+      (try HostIdentity.bootID(), try ContainerAttemptDirectory.listDirectories(in: pod))
     }
     let processes = recordedProcesses(of: pod)
     for name in Set(directories.map(\.container)).union(processes.keys).sorted() {
-      try remove(AttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
+      try removeAttempt(ContainerAttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
     }
-    try trying(to: "stop the pod's pause process") { () throws(Errno) in
+    try withHostFailure(to: "stop the pod's pause process") { () throws(Errno) in
       try pod.pause.terminate(boot: boot)
     }
     try ContainerCgroups(pod).removeAll()
   }
 
   /// Cleans up one attempt. `process` is its main process, if known.
-  static func remove(
-    _ directory: AttemptDirectory, process: ProcessIdentity?, boot: String
+  static func removeAttempt(
+    _ directory: ContainerAttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
     if Files.exists(directory.runcRoot) {
       try RuncDriver.cleanUp(in: directory)
     } else {
       try HostProcessDriver.cleanUp(in: directory, process: process, boot: boot)
     }
-    try trying(to: "remove \(directory.path)") { () throws(Errno) in
+    try withHostFailure(to: "remove \(directory.path)") { () throws(Errno) in
       try directory.stdinHolder.terminate(boot: boot)
       // A killed runc may have left its own executable mounted there.
       try Mounts.removeTree(directory.path)

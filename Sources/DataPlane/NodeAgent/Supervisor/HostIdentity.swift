@@ -33,7 +33,7 @@ extension ProcessIdentity {
   }
 
   /// Reads a PID file. Returns nil if it is missing or corrupt.
-  public static func read(_ path: String) -> ProcessIdentity? {
+  public static func readPIDFile(_ path: String) -> ProcessIdentity? {
     // The file is missing before the first start and after a clean stop.
     try? ProcessIdentity(line: Files.read(path))
   }

@@ -12,26 +12,26 @@ struct PauseProcess {
 
   /// Starts the process unless it is running, and returns its PID.
   @discardableResult
-  func ensure(_ specification: PauseSpecification, boot: String) throws(Errno) -> Int32 {
-    if let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot) {
+  func ensureRunning(_ specification: PauseProcessSpecification, boot: String) throws(Errno) -> Int32 {
+    if let recorded = ProcessIdentity.readPIDFile(file), try recorded.isAlive(boot: boot) {
       return recorded.pid
     }
-    let gated = try GatedProcess(specification)
+    let gated = try PausedChildProcess(specification)
     try Files.replaceUnsynced(file, with: ProcessIdentity(ofChild: gated.pid, boot: boot).line)
     return try gated.resume().pid
   }
 
   /// Returns a copy of the descriptor that the process keeps open, or nil if it has exited.
   func heldDescriptor(boot: String) throws(Errno) -> SharedDescriptor? {
-    guard let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot),
-      let handle = try recorded.handle(boot: boot)
+    guard let recorded = ProcessIdentity.readPIDFile(file), try recorded.isAlive(boot: boot),
+      let handle = try recorded.openProcessDescriptor(boot: boot)
     else { return nil }
     return SharedDescriptor(try handle.copyDescriptor(0))
   }
 
   /// Kills the process and everything in its namespace, and waits for it to exit.
   func terminate(boot: String) throws(Errno) {
-    guard let recorded = ProcessIdentity.read(file) else { return }
+    guard let recorded = ProcessIdentity.readPIDFile(file) else { return }
     try recorded.signal(.kill, boot: boot)
     guard try recorded.waitForExit(within: Self.exitTimeout, boot: boot) else { throw .timedOut }
   }

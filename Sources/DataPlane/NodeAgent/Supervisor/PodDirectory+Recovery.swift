@@ -15,7 +15,7 @@ extension PodDirectoryError {
 
 /// Replaces corrupt state files. Each is preserved as `<name>.damaged`.
 extension PodDirectory {
-  static func unlessCorrupt<Value>(_ read: () throws(PodDirectoryError) -> Value?)
+  static func nilIfCorrupt<Value>(_ read: () throws(PodDirectoryError) -> Value?)
     throws(PodDirectoryError) -> Value?
   {
     do { return try read() } catch {
@@ -27,7 +27,7 @@ extension PodDirectory {
   /// Reads the pod's spec. If it is lost, a started pod is left unchanged until the spec is known
   /// again, because stopping it would delete its volumes.
   func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
-    let found = try Self.unlessCorrupt(readSpec)
+    let found = try Self.nilIfCorrupt(readSpec)
     guard found?.value.isEmpty != false, hasStarted else { return found }
     saveCorruptCopy("desired", logger: logger)
     return .unknown
@@ -39,15 +39,15 @@ extension PodDirectory {
     throws(PodDirectoryError)
     -> ObservedPodState?
   {
-    if let intact = try Self.unlessCorrupt(readObservedState) { return intact }
+    if let intact = try Self.nilIfCorrupt(readObservedState) { return intact }
     guard lastKnown != nil || Files.exists("\(path)/\(Self.observedStateFileName)") else {
       return nil
     }
-    let desiredState = try Self.unlessCorrupt(readDesiredState)
+    let desiredState = try Self.nilIfCorrupt(readDesiredState)
     let replacement =
       lastKnown
       ?? ObservedPodState(rebuiltFrom: desiredState, at: Machine.wallTime()) {
-        AttemptDirectory(pod: self, container: $0).lastExitRecord?.status
+        ContainerAttemptDirectory(pod: self, container: $0).lastExitRecord?.status
       }
     saveCorruptCopy(Self.observedStateFileName, logger: logger)
     try write(replacement)
@@ -60,7 +60,7 @@ extension PodDirectory {
     throws(PodDirectoryError)
     -> DesiredPodState?
   {
-    if let intact = try Self.unlessCorrupt(readDesiredState) { return intact }
+    if let intact = try Self.nilIfCorrupt(readDesiredState) { return intact }
     guard hasStarted || Files.exists("\(path)/\(Self.desiredStateFileName)") else { return nil }
     saveCorruptCopy(Self.desiredStateFileName, logger: logger)
     do throws(Errno) {
@@ -68,8 +68,8 @@ extension PodDirectory {
         try Files.removeTree("\(path)/\(Self.desiredStateFileName)")
         return nil
       }
-      if let holder = try lockHolder(),
-        Files.kernelText("/proc/\(holder.pid)/cmdline").contains(bytes: path)
+      if let holder = try lockHolderProcess(),
+        Files.readKernelFile("/proc/\(holder.pid)/cmdline").contains(bytes: path)
       {
         try Process(pid: holder.pid).signal(.kill)
       }

@@ -65,9 +65,9 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func readSpec() throws(PodDirectoryError) -> StoredPodSpec? {
-    guard let (path, bytes) = try read("desired") else { return nil }
+    guard let (path, bytes) = try readFile("desired") else { return nil }
     // A torn file counts as a deleted pod, which is torn down unless the store still has it.
-    if isTorn(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
+    if isPartiallyWritten(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
     do throws(PodFileError) {
       return try StoredPodSpec(decoding: bytes)
     } catch {
@@ -76,7 +76,7 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func readDesiredState() throws(PodDirectoryError) -> DesiredPodState? {
-    guard let (path, bytes) = try read(Self.desiredStateFileName), !isTorn(bytes) else {
+    guard let (path, bytes) = try readFile(Self.desiredStateFileName), !isPartiallyWritten(bytes) else {
       return nil
     }
     do throws(PodFileError) {
@@ -87,7 +87,7 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func readObservedState() throws(PodDirectoryError) -> ObservedPodState? {
-    guard let (path, bytes) = try read(Self.observedStateFileName) else { return nil }
+    guard let (path, bytes) = try readFile(Self.observedStateFileName) else { return nil }
     do throws(PodFileError) {
       return try ObservedPodState(decoding: bytes)
     } catch {
@@ -96,19 +96,19 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func write(_ spec: StoredPodSpec) throws(PodDirectoryError) {
-    try write("desired", spec.encoded)
+    try writeFile("desired", spec.encoded)
   }
 
   /// Writes the desired state and notifies the supervisor.
   public func write(_ desiredState: DesiredPodState) throws(PodDirectoryError) {
-    try write(Self.desiredStateFileName, desiredState.encoded)
+    try writeFile(Self.desiredStateFileName, desiredState.encoded)
     // A failed pod must stay failed, although it may never get an observed state.
     if desiredState.failure != nil { try sync() }
     try notifySupervisor()
   }
 
   public func write(_ observedState: ObservedPodState) throws(PodDirectoryError) {
-    try write(Self.observedStateFileName, observedState.encoded)
+    try writeFile(Self.observedStateFileName, observedState.encoded)
   }
 
   public func create() throws(PodDirectoryError) {
@@ -124,7 +124,7 @@ public struct PodDirectory: Hashable, Sendable {
   func remove() throws(Errno) {
     try Files.removeTree(path + "/desired")
     // A read-only /var/log must not prevent the removal. The next agent removes orphaned logs.
-    let logRemoval = Result { () throws(Errno) in try PodLogFiles(self).remove() }
+    let logRemoval = Result { () throws(Errno) in try PodLogFiles(self).removeAllLogs() }
     try Mounts.removeTree(path)
     try logRemoval.get()
   }
@@ -158,7 +158,7 @@ public struct PodDirectory: Hashable, Sendable {
 
   /// Returns the running process whose PID is in the lock file. It is nil while the lock changes
   /// owners, and meaningless if the lock is free, because PIDs are reused.
-  public func lockHolder() throws(Errno) -> ProcessStatus? {
+  public func lockHolderProcess() throws(Errno) -> ProcessStatus? {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(lockPath).text.prefix { $0.isNumber }),
         let holder = try ProcessStatus.read(pid: pid), !holder.isZombie
@@ -171,14 +171,14 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   /// Opens a session of `SupervisorFrame`s. Throws if no supervisor is listening.
-  public func connectToStreams() throws(Errno) -> Socket {
+  public func connectToStreamsSocket() throws(Errno) -> Socket {
     try Socket.connect(toPath: streamsPath)
   }
 
   /// Makes the supervisor reload the desired state.
   func notifySupervisor() throws(PodDirectoryError) {
     do throws(Errno) {
-      _ = try connectToStreams()
+      _ = try connectToStreamsSocket()
     } catch {
       // A supervisor that starts later reads the state at startup, one of an earlier release
       // watches the directory, and one with a full queue has already been notified.
@@ -194,11 +194,11 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   /// Whether a power failure before the sync left the file empty or with holes.
-  private func isTorn(_ bytes: Bytes) -> Bool {
+  private func isPartiallyWritten(_ bytes: Bytes) -> Bool {
     bytes.isEmpty || bytes[0] == 0 || bytes[bytes.count - 1] == 0
   }
 
-  private func read(_ name: String) throws(PodDirectoryError) -> (path: String, bytes: Bytes)? {
+  private func readFile(_ name: String) throws(PodDirectoryError) -> (path: String, bytes: Bytes)? {
     let file = path + "/" + name
     do throws(Errno) {
       return (file, try Files.read(file))
@@ -208,7 +208,7 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  private func write(_ name: String, _ bytes: Bytes) throws(PodDirectoryError) {
+  private func writeFile(_ name: String, _ bytes: Bytes) throws(PodDirectoryError) {
     let file = path + "/" + name
     do throws(Errno) {
       if name == Self.observedStateFileName || hasStarted {

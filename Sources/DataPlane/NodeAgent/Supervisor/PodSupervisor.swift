@@ -10,7 +10,7 @@ import NodeAgentCore
 public final class PodSupervisor {
   private let context: SupervisorContext
   private let lock: FileDescriptor
-  private let host: CoreHost<PodSupervision>
+  private let host: CoreHost<PodSupervisorCore>
   private var attempts: [String: ContainerAttempt] = [:]
   private var isDirectorySynced = false
   private var isDone = false
@@ -52,7 +52,7 @@ public final class PodSupervisor {
   private static let runcCopyLifetime = Duration.seconds(10)
 
   /// Acquires the pod's lock, or fails without waiting. Call it before any other thread is started.
-  public init(directory: PodDirectory, runc: RuncCopy, loop: EventLoop, logger: Logger)
+  public init(directory: PodDirectory, runc: InMemoryRuncBinary, loop: EventLoop, logger: Logger)
     throws(Failure)
   {
     do throws(Errno) {
@@ -63,12 +63,12 @@ public final class PodSupervisor {
     } catch {
       throw .system("cannot start the pod supervisor in \(directory.path)", error)
     }
-    guard try Self.acquire(lock, of: directory) else { throw .locked }
+    guard try Self.acquireLock(lock, of: directory) else { throw .locked }
     // Read the state only after locking, because the previous supervisor may write it until it
     // exits.
     do throws(PodDirectoryError) {
       host = CoreHost(
-        PodSupervision(
+        PodSupervisorCore(
           observedState: try directory.recoverObservedState(logger: logger) ?? ObservedPodState()),
         on: loop)
     } catch {
@@ -81,14 +81,14 @@ public final class PodSupervisor {
   /// second, because an agent that checks the lock holds it briefly, as does a killed supervisor's
   /// child until its exec. It never waits for a running supervisor: if that one were stopped for a
   /// node shutdown, this one would replace it unnoticed.
-  private static func acquire(
+  private static func acquireLock(
     _ lock: borrowing FileDescriptor, of directory: PodDirectory
   ) throws(Failure) -> Bool {
     let deadline = Machine.now() + .milliseconds(500)
     do throws(Errno) {
       while try !lock.tryLock() {
-        guard Machine.now() < deadline, try directory.lockHolder() == nil else { return false }
-        pause(milliseconds: 5)
+        guard Machine.now() < deadline, try directory.lockHolderProcess() == nil else { return false }
+        sleep(milliseconds: 5)
       }
       try lock.truncate(to: 0)
       try lock.write(Bytes("\(Machine.processID)\n"), at: 0)
@@ -101,10 +101,10 @@ public final class PodSupervisor {
   /// Runs until no container is running and none is expected to start.
   public func run() throws(Failure) {
     let port: SupervisorStreamListener
-    let leftovers: [AttemptDirectory]
+    let leftovers: [ContainerAttemptDirectory]
     do throws(Errno) {
-      port = try listen()
-      leftovers = try AttemptDirectory.all(in: context.directory)
+      port = try setUpSignalsAndListener()
+      leftovers = try ContainerAttemptDirectory.listDirectories(in: context.directory)
       try Files.removeTree(context.directory.callsPath)
     } catch {
       throw .system("cannot start the pod supervisor in \(context.directory.path)", error)
@@ -116,21 +116,21 @@ public final class PodSupervisor {
     } catch {
       throw .directory(error)
     }
-    host.enqueue(.start(boot: context.boot, found: try adopt(leftovers, desiredState)))
+    host.enqueue(.start(boot: context.boot, found: try adoptContainers(leftovers, desiredState)))
     if let desiredState { host.enqueue(.desiredStateChanged(desiredState)) }
     _ = context.loop.schedule(after: Self.runcCopyLifetime, context.runc.release)
     context.loop.run { isDone }
     _ = context.loop.run(atMost: Self.drainTimeout) { port.sessionCount == 0 }
-    context.children.reap()
+    context.children.reapChildren()
     context.tryOrLog("stop the pause process") {
       try context.directory.pause.terminate(boot: context.boot)
     }
-    context.children.reap()
+    context.children.reapChildren()
   }
 
   // MARK: - Events
 
-  private func listen() throws(Errno) -> SupervisorStreamListener {
+  private func setUpSignalsAndListener() throws(Errno) -> SupervisorStreamListener {
     try Machine.becomeSubreaper()
     Signal.pipe.ignore()
     _ = try SignalSource(
@@ -142,10 +142,10 @@ public final class PodSupervisor {
     }
   }
 
-  private func adopt(
-    _ leftovers: [AttemptDirectory], _ desiredState: DesiredPodState?
-  ) throws(Failure) -> [String: PodSupervision.RecoveredContainer] {
-    var recovered: [String: PodSupervision.RecoveredContainer] = [:]
+  private func adoptContainers(
+    _ leftovers: [ContainerAttemptDirectory], _ desiredState: DesiredPodState?
+  ) throws(Failure) -> [String: PodSupervisorCore.RecoveredContainer] {
+    var recovered: [String: PodSupervisorCore.RecoveredContainer] = [:]
     for directory in leftovers { recovered[directory.container] = .needsCleanup }
     for spec in desiredState?.containers.map(\.spec) ?? [] {
       guard let running = host.core.observedState[spec.name]?.running,
@@ -157,7 +157,7 @@ public final class PodSupervisor {
           context,
           report: host.enqueue)
         attempts[spec.name] = attempt
-        recovered[spec.name] = try trying(to: "recover the running container") { () throws(Errno) in
+        recovered[spec.name] = try withHostFailure(to: "recover the running container") { () throws(Errno) in
           try attempt.adopt(running.process)
         }
       } catch {
@@ -170,11 +170,11 @@ public final class PodSupervisor {
   private func reloadState() {
     do throws(PodDirectoryError) {
       if !host.core.observedState.containers.isEmpty,
-        try PodDirectory.unlessCorrupt(context.directory.readObservedState) == nil
+        try PodDirectory.nilIfCorrupt(context.directory.readObservedState) == nil
       {
         context.directory.saveCorruptCopy(
           PodDirectory.observedStateFileName, logger: context.logger)
-        save()
+        saveObservedState()
       }
       if let desiredState = try context.directory.readDesiredState() {
         host.enqueue(.desiredStateChanged(desiredState))
@@ -185,30 +185,30 @@ public final class PodSupervisor {
   }
 
   private func handleSignal(_ signal: Signal) {
-    if signal == .child { return context.children.reap() }
+    if signal == .child { return context.children.reapChildren() }
     context.logger.info("shutting down", ["signal": signal.number])
     host.enqueue(.shutdown(graceMilliseconds: Self.shutdownGraceMilliseconds))
   }
 
   // MARK: - Effects
 
-  private func perform(_ effect: PodSupervision.Effect) {
+  private func perform(_ effect: PodSupervisorCore.Effect) {
     switch effect {
-    case .spawn(let spec, let attempt): spawn(spec, number: attempt)
-    case .save: save()
+    case .spawn(let spec, let attempt): spawnContainer(spec, number: attempt)
+    case .save: saveObservedState()
     case .unpause(let name):
       attempts[name]?.unpause(runtimeID: host.core.observedState[name]?.runtimeID ?? "")
     case .signal(let name, let signal): attempts[name]?.send(signal)
-    case .cleanUp(let name, let process): cleanUp(name, process)
-    case .resize(let pod, let containers): resize(pod, containers)
-    case .wake(let due): host.wake(at: due)
+    case .cleanUp(let name, let process): cleanUpContainer(name, process)
+    case .resize(let pod, let containers): resizeCgroups(pod, containers)
+    case .wake(let due): host.scheduleTick(at: due)
     case .exit:
       host.close()
       isDone = true
     }
   }
 
-  private func spawn(_ spec: ContainerSpec, number: Int) {
+  private func spawnContainer(_ spec: ContainerSpec, number: Int) {
     guard let desiredState = host.core.desiredState else {
       preconditionFailure("a spawn follows orders")
     }
@@ -217,7 +217,7 @@ public final class PodSupervisor {
       let attempt = try ContainerAttempt(
         spec, number: number, qosClass: desiredState.oomQoSClass, context, report: host.enqueue)
       context.tryOrLog("remove old logs") {
-        try PodLogFiles(context.directory).removeOld(container: spec.name, attempt: number)
+        try PodLogFiles(context.directory).removeOldLogs(container: spec.name, attempt: number)
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt
@@ -228,15 +228,15 @@ public final class PodSupervisor {
     }
   }
 
-  private func cleanUp(_ name: String, _ process: ProcessIdentity?) {
+  private func cleanUpContainer(_ name: String, _ process: ProcessIdentity?) {
     attempts.removeValue(forKey: name)?.close()
-    let directory = AttemptDirectory(pod: context.directory, container: name)
+    let directory = ContainerAttemptDirectory(pod: context.directory, container: name)
     context.tryOrLog("clean up container \(name)") {
-      try ContainerCleanup.remove(directory, process: process, boot: context.boot)
+      try ContainerCleanup.removeAttempt(directory, process: process, boot: context.boot)
     }
   }
 
-  private func resize(_ pod: PodResources, _ containers: [String: ContainerResources]) {
+  private func resizeCgroups(_ pod: PodResources, _ containers: [String: ContainerResources]) {
     do throws(HostFailure) {
       try ContainerCgroups(context.directory).resize(pod: pod, containers: containers)
       host.enqueue(.resized(failure: nil))
@@ -250,7 +250,7 @@ public final class PodSupervisor {
   ///
   /// A process executes only after the save. Otherwise a pod that must never restart could run
   /// again after a power failure.
-  private func save() {
+  private func saveObservedState() {
     while true {
       do throws(PodDirectoryError) {
         try context.directory.write(host.core.observedState)
@@ -259,7 +259,7 @@ public final class PodSupervisor {
         context.logger.error(
           "failed to save the state of the pod's containers to disk; retrying",
           ["error": error.message])
-        Self.pause(milliseconds: 1000)
+        Self.sleep(milliseconds: 1000)
       }
     }
   }
@@ -271,7 +271,7 @@ public final class PodSupervisor {
   }
 
   /// Blocks the thread, without processing any events.
-  private static func pause(milliseconds: Int32) {
+  private static func sleep(milliseconds: Int32) {
     do throws(Errno) {
       var epoll = try Epoll()
       var events: [(data: UInt64, readiness: Epoll.Readiness)] = []

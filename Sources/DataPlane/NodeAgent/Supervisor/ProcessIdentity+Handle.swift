@@ -10,7 +10,7 @@ extension ProcessIdentity {
   }
 
   /// Returns a handle to this exact process, which may be a zombie, or nil if it was reaped.
-  func handle(boot: String) throws(Errno) -> ProcessDescriptor? {
+  func openProcessDescriptor(boot: String) throws(Errno) -> ProcessDescriptor? {
     guard boot == self.boot else { return nil }
     do throws(Errno) {
       let handle = try ProcessDescriptor(pid: pid)
@@ -26,13 +26,13 @@ extension ProcessIdentity {
 
   /// Signals this exact process. It is not an error if it has exited.
   func signal(_ signal: Signal, boot: String) throws(Errno) {
-    guard let handle = try handle(boot: boot) else { return }
+    guard let handle = try openProcessDescriptor(boot: boot) else { return }
     try ignoringErrno(.noProcess) { () throws(Errno) in try handle.signal(signal) }
   }
 
   /// Blocks until the process exits. Returns false if it is still running after `timeout`.
   func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
-    guard let handle = try handle(boot: boot) else { return true }
+    guard let handle = try openProcessDescriptor(boot: boot) else { return true }
     var epoll = try Epoll()
     try epoll.add(handle.rawValue, .readable, data: 0)
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
@@ -41,7 +41,7 @@ extension ProcessIdentity {
   }
 
   /// Whether the process is unreaped and has called exec, so that its exit code is its program's.
-  func hasExecuted() throws(Errno) -> Bool {
+  func hasCalledExec() throws(Errno) -> Bool {
     guard let status = try ProcessStatus.read(pid: pid) else { return false }
     return status.startTicks == startTicks && status.hasExecuted
   }

@@ -7,7 +7,7 @@ struct SupervisorContext {
   let loop: EventLoop
   let logger: Logger
   let boot: String
-  let runc: RuncCopy
+  let runc: InMemoryRuncBinary
   let children = ChildReaper()
 
   /// Runs a step whose failure must not stop the supervisor, and logs that failure.

@@ -8,13 +8,13 @@ import NodeAgentCore
 /// The agent cannot fork itself, because it has threads and holds every pod's secrets. It writes a
 /// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
 /// stdout.
-public enum SupervisorTemplate {
+public enum SupervisorTemplateProcess {
   /// A pipe writes this size atomically, and only one message is in flight at a time.
   static let messageBytesMax = 512
 
   /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it
   /// returns the pod's directory, and `runc` holds the current copy.
-  public static func serve(podsDirectory: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
+  public static func serveForkRequests(podsDirectory: String, runc: InMemoryRuncBinary) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
     // If this fails, a real start fails too and reports it for its pod.
     try? SupervisorWarmUp.run()
@@ -22,7 +22,7 @@ public enum SupervisorTemplate {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid), try !hasAgentExited() else { return nil }
       let pod = PodDirectory("\(podsDirectory)/\(uid)")
-      runc.refresh { try OCIRuntime.path(of: RuntimeHandlers.runc) }
+      runc.refresh { try OCIRuntime.findExecutablePath(of: RuntimeHandlers.runc) }
       let response: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])

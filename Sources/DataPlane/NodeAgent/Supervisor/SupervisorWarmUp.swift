@@ -19,13 +19,13 @@ enum SupervisorWarmUp {
       generation: 1, containers: [DesiredContainerState(spec: spec, attempt: 1)])
     desiredState.sandbox = sandbox
     try planBundle(of: spec, in: sandbox)
-    try supervise(DesiredPodState(decoding: desiredState.encoded))
+    try simulateSupervision(DesiredPodState(decoding: desiredState.encoded))
   }
 
-  private static func supervise(_ desiredState: DesiredPodState) throws {
-    var supervision = PodSupervision(observedState: ObservedPodState())
-    var effects: [PodSupervision.Effect] = []
-    let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
+  private static func simulateSupervision(_ desiredState: DesiredPodState) throws {
+    var supervision = PodSupervisorCore(observedState: ObservedPodState())
+    var effects: [PodSupervisorCore.Effect] = []
+    let moment = ClockReading(instant: Machine.now(), wall: Machine.wallTime())
     supervision.step(
       [.start(boot: "", found: [:]), .desiredStateChanged(desiredState)], at: moment, into: &effects
     )
@@ -34,11 +34,11 @@ enum SupervisorWarmUp {
 
   private static func planBundle(of spec: ContainerSpec, in sandbox: Sandbox) throws {
     let group = try ContainerCgroups(PodDirectory("/rehearsal")).pod
-    let host = try ContainerHost.read(podGroup: group, withDevices: false)
-    var plan = BundlePlan(spec, in: sandbox, on: host)
+    let host = try ContainerHostProperties.read(podGroup: group, withDevices: false)
+    var plan = OCIBundlePlan(spec, in: sandbox, on: host)
     plan.accounts = ImageAccounts(passwd: "root:x:0:0::/root:", group: "root:x:0:")
-    let process = try plan.process()
-    _ = (process.encoded, plan.configuration(process, root: "/", cgroup: "/").text())
-    _ = (Signal(stopSignal: ""), RuncCall.environment)
+    let process = try plan.makeContainerProcess()
+    _ = (process.encoded, plan.makeConfigJSON(process, root: "/", cgroup: "/").text())
+    _ = (Signal(stopSignal: ""), RuncInvocation.environment)
   }
 }

@@ -6,13 +6,13 @@ import NodeAgentCore
 /// are the kubelet's.
 struct TerminationMessage {
   private let oci: OCIContainer
-  private let directory: AttemptDirectory
+  private let directory: ContainerAttemptDirectory
 
   private static let fileBytesMax = 4096
   private static let logBytesMax = 2048
   private static let logLinesMax = 80
 
-  init(_ oci: OCIContainer, in directory: AttemptDirectory) {
+  init(_ oci: OCIContainer, in directory: ContainerAttemptDirectory) {
     self.oci = oci
     self.directory = directory
   }
@@ -32,7 +32,7 @@ struct TerminationMessage {
     let reader = try LogFileReader(path: path, tailLines: Self.logLinesMax)
     var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
-    while case let bytes = try reader.read(), !bytes.isEmpty { lines.append(bytes, into: &text) }
+    while case let bytes = try reader.readNextChunk(), !bytes.isEmpty { lines.append(bytes, into: &text) }
     return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)
   }
 }

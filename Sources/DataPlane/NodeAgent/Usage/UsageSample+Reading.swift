@@ -9,8 +9,8 @@ extension UsageSample {
     _ containers: [RunningContainer], podsDirectory: String
   ) throws(Errno) -> UsageSample {
     let parent = try ParentCgroup.discover()
-    let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
-    var sample = UsageSample(at: moment, node: try .ofHost(), containers: [:])
+    let moment = ClockReading(instant: Machine.now(), wall: Machine.wallTime())
+    var sample = UsageSample(at: moment, node: try .readHostCounters(), containers: [:])
     for container in containers {
       sample.containers[container] =
         container.cgroup(in: parent, podsDirectory: podsDirectory).counters
@@ -30,8 +30,8 @@ extension RunningContainer {
   func cgroup(in parent: ParentCgroup, podsDirectory: String) -> Cgroup {
     let directory = PodDirectory("\(podsDirectory)/\(pod)")
     return switch runtime {
-    case .containers: ContainerCgroups(directory, in: parent).group(container: name)
-    case .process: parent.group(directory.cgroupName(container: name))
+    case .containers: ContainerCgroups(directory, in: parent).cgroup(container: name)
+    case .process: parent.descendantCgroup(directory.cgroupName(container: name))
     }
   }
 }
@@ -43,13 +43,13 @@ extension UsageSample.Counters {
       workingSetBytes: Int64(clamping: processes.map(\.residentBytes).reduce(0, +)))
   }
 
-  fileprivate static func ofHost() throws(Errno) -> Self {
+  fileprivate static func readHostCounters() throws(Errno) -> Self {
     // The first line counts hundredths of a second: user, nice, system, idle, iowait, irq and
     // softirq (proc_stat(5)).
     let line = try Files.read("/proc/stat").text.prefix { $0 != "\n" }
     let ticks = line.split(byte: " ").compactMap { Int64($0) }.prefix(7)
     let busy = (ticks.prefix(3) + ticks.dropFirst(5)).reduce(0, +)
-    let memory = try HostInfo.memoryInfo()
+    let memory = try HostInfo.readMemoryInfo()
     return Self(
       cpuTime: .milliseconds(busy * 10),
       workingSetBytes: ((memory["MemTotal"] ?? 0) - (memory["MemAvailable"] ?? 0)) * 1024)

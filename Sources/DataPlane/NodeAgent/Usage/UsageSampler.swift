@@ -32,18 +32,18 @@ final class UsageSampler {
     self.containers = containers
     worker = try WorkerPool(threads: 1)
     // By the next loop iteration, the agent has recovered its pods.
-    loop.schedule(after: .milliseconds(1)) { [weak self] in self?.sample {} }
-    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.sample {} }
+    loop.schedule(after: .milliseconds(1)) { [weak self] in self?.takeSample {} }
+    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.takeSample {} }
   }
 
   func close() { timer?.cancel() }
 
   /// Passes the current usage to `completion`. It is nil during the agent's first second.
-  func measure(then completion: @escaping (NodeUsage?) -> Void) {
-    sample { [self] in completion(meter.usage) }
+  func measureUsage(then completion: @escaping (NodeUsage?) -> Void) {
+    takeSample { [self] in completion(meter.usage) }
   }
 
-  private func sample(then completion: @escaping () -> Void) {
+  private func takeSample(then completion: @escaping () -> Void) {
     guard meter.needsSample(at: Machine.now()) else { return completion() }
     waiting.append(completion)
     guard waiting.count == 1 else { return }

@@ -7,12 +7,12 @@ import NodeAgentCore
 /// The volume versions that a container has been notified of are recorded after the signal, in
 /// `volumes/.signalled-<container>`. So an agent that crashes may repeat a signal, but never loses
 /// one.
-struct ChangeSignaller {
+struct VolumeChangeSignaller {
   let pod: PodDirectory
 
   /// Call it after the volumes are written. Returns nil if no signal was needed.
-  func deliver(_ request: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
-    let advice = "correct the annotation \(ChangeSignal.annotation)"
+  func deliver(_ request: VolumeChangeSignal) throws(HostFailure) -> VolumeChangeSignal.Outcome? {
+    let advice = "correct the annotation \(VolumeChangeSignal.annotation)"
     guard let signal = Signal(stopSignal: request.signal) else {
       return .failed(request, cause: "unknown signal; \(advice)")
     }
@@ -24,19 +24,19 @@ struct ChangeSignaller {
     }
     let recordPath = "\(pod.path)/volumes/.signalled-\(request.container)"
     let (recorded, current) = (
-      try SmallFile.read(at: recordPath), try versions(of: request.volumes)
+      try SmallStateFile.read(at: recordPath), try readVolumeVersions(of: request.volumes)
     )
     if recorded == current { return nil }
     let isSent = recorded == nil ? false : try send(signal, to: request.container)
-    try SmallFile.write(current, at: recordPath)
+    try SmallStateFile.write(current, at: recordPath)
     return isSent ? .sent(request) : nil
   }
 
-  private func versions(of volumes: [String]) throws(HostFailure) -> Bytes {
-    try trying(to: "read the volumes of \(pod.path)") { () throws(Errno) in
+  private func readVolumeVersions(of volumes: [String]) throws(HostFailure) -> Bytes {
+    try withHostFailure(to: "read the volumes of \(pod.path)") { () throws(Errno) in
       var text = ""
       for name in volumes {
-        text += try ProjectedDirectory.version(at: "\(pod.path)/volumes/\(name)")
+        text += try ProjectedDirectory.currentVersion(at: "\(pod.path)/volumes/\(name)")
       }
       return Bytes(text)
     }
@@ -51,8 +51,8 @@ struct ChangeSignaller {
     } catch {
       throw HostFailure(error.message)
     }
-    return try trying(to: "signal container \(container)") { () throws(Errno) in
-      guard let process, try process.hasExecuted() else { return false }
+    return try withHostFailure(to: "signal container \(container)") { () throws(Errno) in
+      guard let process, try process.hasCalledExec() else { return false }
       try process.signal(signal, boot: try HostIdentity.bootID())
       return true
     }

@@ -27,14 +27,14 @@ struct DiskUsage {
     self.init(
       of: shared + [bundle.persistentLayerPath].compactMap(\.self) + [
         bundle.path,
-        AttemptDirectory(pod: pod, container: name).path, "\(pod.path)/logs/\(name)",
+        ContainerAttemptDirectory(pod: pod, container: name).path, "\(pod.path)/logs/\(name)",
       ])
   }
 
   /// Measures the pod's directory, logs and persistent layers.
   init(ofPod pod: PodDirectory) {
     let shared = PodLogFiles(pod).ownedLocation.map { [$0.directory] } ?? []
-    let layers = ((try? AttemptDirectory.all(in: pod)) ?? []).compactMap {
+    let layers = ((try? ContainerAttemptDirectory.listDirectories(in: pod)) ?? []).compactMap {
       ContainerBundle(pod, container: $0.container).persistentLayerPath
     }
     self.init(of: shared + layers + [pod.path])

@@ -3,7 +3,7 @@ import NodeAgentCore
 
 /// A `hostPath` volume. The pod's directory has a link to the path instead of a mount, so removing
 /// that directory cannot delete the host's files.
-struct HostVolume {
+struct HostPathVolume {
   private let host: HostPath
 
   init(_ host: HostPath) {
@@ -14,21 +14,21 @@ struct HostVolume {
   /// created last, so this runs once for each pod, and again only if the path was deleted.
   func ensure(linkedAt link: String, group: UInt32?) throws(HostFailure) {
     if Files.exists(link) { return }
-    let found = try trying(to: "create \(host.path)") { () throws(Errno) -> FileStatus? in
-      if !Files.exists(host.path) { try create() }
+    let found = try withHostFailure(to: "create \(host.path)") { () throws(Errno) -> FileStatus? in
+      if !Files.exists(host.path) { try createPathIfNeeded() }
       return Files.exists(host.path) ? try Files.status(host.path) : nil
     }
     if let expected, found?.kind != expected.kind {
       throw HostFailure("hostPath type check failed: \(host.path) is not a \(expected.name)")
     }
     if let group, let found {
-      try trying(to: "change the group of \(host.path) to \(group)") { () throws(Errno) in
-        try applyGroup(found, with: group)
+      try withHostFailure(to: "change the group of \(host.path) to \(group)") { () throws(Errno) in
+        try applyGroupOwnership(found, with: group)
       }
     }
-    try trying(to: "create \(link)") { () throws(Errno) in
+    try withHostFailure(to: "create \(link)") { () throws(Errno) in
       try Files.removeTree(link)
-      try Files.makeLink(link, to: host.path)
+      try Files.makeSymbolicLink(link, to: host.path)
     }
   }
 
@@ -43,7 +43,7 @@ struct HostVolume {
     }
   }
 
-  private func create() throws(Errno) {
+  private func createPathIfNeeded() throws(Errno) {
     switch host.kind {
     // containerd creates a directory for a path without a type, and manifests rely on that.
     case .unchecked, .directoryOrCreate:
@@ -56,21 +56,21 @@ struct HostVolume {
     }
   }
 
-  private func applyGroup(_ root: FileStatus, with group: UInt32) throws(Errno) {
+  private func applyGroupOwnership(_ root: FileStatus, with group: UInt32) throws(Errno) {
     guard let policy = host.groupChange else { return }
     let directoryBits = 0o770 | VolumeOwners.setGroupIDBit
-    func missingBits(_ status: FileStatus) -> UInt32 {
+    func missingPermissionBits(_ status: FileStatus) -> UInt32 {
       (status.kind == .directory ? directoryBits : 0o660) & ~status.mode
     }
     func hasGroupAccess(_ status: FileStatus) -> Bool {
-      status.kind == .link || status.group == group && missingBits(status) == 0
+      status.kind == .link || status.group == group && missingPermissionBits(status) == 0
     }
     if policy == .onRootMismatch, hasGroupAccess(root) { return }
     // The path itself may be an administrator's symbolic link, which must be followed.
     let directory = host.path + "/."
     try DirectoryWalk.visit(directory) { entry throws(Errno) in
       if !hasGroupAccess(entry.status) {
-        try entry.share(with: group, adding: missingBits(entry.status))
+        try entry.grantAccess(with: group, adding: missingPermissionBits(entry.status))
       }
     }
     // Change the root last, because `onRootMismatch` treats it as the sign that the change is

@@ -6,7 +6,7 @@ import NodeAgentCore
 /// mount options. Every call blocks, and can be repeated.
 struct LocalFileSystem {
   private let source: String
-  private let settings: HostPath.FileSystem
+  private let settings: HostPath.LocalMountSettings
   private let isDevice: Bool
 
   private static let timeout = Duration.seconds(3600)
@@ -21,7 +21,7 @@ struct LocalFileSystem {
 
   func mount(at target: String) throws(HostFailure) {
     if Mounts.isMountPoint(target) { return }
-    try trying(to: "create \(target)") { () throws(Errno) in
+    try withHostFailure(to: "create \(target)") { () throws(Errno) in
       try Files.makeDirectories(target, mode: 0o711)
     }
     var arguments = ["--source", source, "--target", target]
@@ -29,7 +29,7 @@ struct LocalFileSystem {
       (isDevice ? [] : ["bind"]) + settings.options + (settings.isReadOnly ? ["ro"] : [])
     if !options.isEmpty { arguments += ["-o", options.joined(separator: ",")] }
     // Two pods must not format the device at the same time.
-    let lock = try trying(to: "lock \(source)") { () throws(Errno) in
+    let lock = try withHostFailure(to: "lock \(source)") { () throws(Errno) in
       let file = try Files.open(source, .read)
       if isDevice { try file.lock() }
       return file
@@ -46,10 +46,10 @@ struct LocalFileSystem {
 
   /// Formats an empty device, or checks its file system. Returns the file system's type.
   private func prepareDevice() throws(HostFailure) -> String {
-    let probe = try VolumeProgram("blkid").attempt(
+    let probe = try VolumeProgram("blkid").runAllowingFailure(
       ["-p", "-o", "export", source], timeout: Self.timeout)
     // blkid also exits with 2 if it cannot read the device, but then it prints an error.
-    if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty { return try format() }
+    if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty { return try formatDevice() }
     let lines = probe.output.text.split(byte: "\n").map(String.init)
     guard probe.hasSucceeded, let type = lines.lazy.compactMap({ $0.removingPrefix("TYPE=") }).first
     else {
@@ -62,7 +62,7 @@ struct LocalFileSystem {
     }
     // With -M, a device that another pod has mounted is skipped. 4 means that errors remain.
     if !settings.isReadOnly,
-      try VolumeProgram("fsck").attempt(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
+      try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
         & 4 != 0
     {
       throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")
@@ -70,7 +70,7 @@ struct LocalFileSystem {
     return type
   }
 
-  private func format() throws(HostFailure) -> String {
+  private func formatDevice() throws(HostFailure) -> String {
     guard !settings.isReadOnly else {
       throw HostFailure("\(source) has no file system, and a read-only volume is not formatted")
     }

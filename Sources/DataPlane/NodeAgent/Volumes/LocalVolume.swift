@@ -50,7 +50,7 @@ struct LocalVolume {
         return try ensureReady(bytes: bytes)
       case .retain(let bytes): return try ensureReady(bytes: bytes)
       case .recover(let bytes, let source, let claim):
-        if !Files.exists(directory) { try recover(source, claim: claim) }
+        if !Files.exists(directory) { try recoverDeletedVolume(source, claim: claim) }
         return try ensureReady(bytes: bytes)
       case .softDelete(let claim) where retainsDeleted:
         try staging.remove()
@@ -77,19 +77,19 @@ struct LocalVolume {
       let wasMounted = image.isMounted
       try mount()
       do throws(HostFailure) {
-        _ = try grow(wasMounted: wasMounted)
+        _ = try growFileSystem(wasMounted: wasMounted)
       } catch {
         // The pod can use the old size. The next retry of the expansion reports the failure.
         try mount()
       }
-      _ = try image.protectWrites()
+      _ = try image.reserveSpaceIfSparse()
     }
     try link()
   }
 
   /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
-  func unlimitedReason() throws(HostFailure) -> String? {
-    isPlainDirectory ? try read(reasonFile) : nil
+  func unlimitedSizeReason() throws(HostFailure) -> String? {
+    isPlainDirectory ? try readText(reasonFile) : nil
   }
 
   /// Releases the mount and the loop device, as a reboot would.
@@ -110,12 +110,12 @@ struct LocalVolume {
     try staging.initialize(bytes: bytes, unlimitedReason: unlimitedReason)
     do throws(HostFailure) {
       try populate(staging.image.mountPoint)
-      if replaces { try setAside() }
+      if replaces { try moveToDeletedVolumes() }
     } catch {
       try staging.remove()
       throw error
     }
-    try trying(to: "create \(directory)") { () throws(Errno) in
+    try withHostFailure(to: "create \(directory)") { () throws(Errno) in
       try Files.rename(staging.directory, to: directory)
       try Files.syncDirectory(node.volumesPath)
       try Files.syncDirectory(node.path)
@@ -128,12 +128,12 @@ struct LocalVolume {
       return try write(reason, to: reasonFile)
     }
     // In a plain directory, a write to a full disk fails immediately instead of being lost later.
-    if let reason = try image.reserve(bytes: bytes) {
+    if let reason = try image.reserveSpace(bytes: bytes) {
       try image.remove()
       return try write(reason, to: reasonFile)
     }
     try image.format(from: image.mountPoint)
-    try trying(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data) }
+    try withHostFailure(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data) }
     do throws(HostFailure) {
       try image.mount()
     } catch {
@@ -146,7 +146,7 @@ struct LocalVolume {
 
   /// The directory is writable by every user of a pod. Its parents keep the host's users out.
   private func makeDataDirectory() throws(HostFailure) {
-    try trying(to: "create \(data)") { () throws(Errno) in
+    try withHostFailure(to: "create \(data)") { () throws(Errno) in
       try Files.makeDirectories(data, mode: 0o700)
       try Files.setMode(data, 0o777)
     }
@@ -158,19 +158,19 @@ struct LocalVolume {
     defer { extendLifetime(lock) }
     if Files.exists(image.file) { try image.mount() }
     guard Files.exists(data) else { return false }
-    return try trying(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
+    return try withHostFailure(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
   }
 
   /// Moves the data to the `DeletedVolumes` under a new name, from which no claim can recover it.
-  func setAside() throws(HostFailure) {
+  func moveToDeletedVolumes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     guard try !isInUse() else { throw HostFailure("a pod on the node is using the volume") }
     try unmount()
-    try trying(to: "move \(directory)") { () throws(Errno) in
-      try DeletedVolumes(in: node.volumesPath)
-        .add(directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
+    try withHostFailure(to: "move \(directory)") { () throws(Errno) in
+      try DeletedVolumeStore(in: node.volumesPath)
+        .addVolume(directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
     }
   }
 
@@ -179,9 +179,9 @@ struct LocalVolume {
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try trying(to: "delete \(directory)") { () throws(Errno) in
+    try withHostFailure(to: "delete \(directory)") { () throws(Errno) in
       do throws(Errno) {
-        try DeletedVolumes(in: node.volumesPath).add(directory, named: name, claim: claim)
+        try DeletedVolumeStore(in: node.volumesPath).addVolume(directory, named: name, claim: claim)
       } catch {
         // On a full disk, the volume would be removed next anyway.
         guard error == .noSpace else { throw error }
@@ -190,12 +190,12 @@ struct LocalVolume {
     }
   }
 
-  private func recover(_ source: String, claim: String) throws(HostFailure) {
-    if try node.volumes().contains(where: { $0.name == source }) {
+  private func recoverDeletedVolume(_ source: String, claim: String) throws(HostFailure) {
+    if try node.listLocalVolumes().contains(where: { $0.name == source }) {
       throw HostFailure("waiting until the volume \(source) is deleted, to recover its data")
     }
-    let isRecovered = try trying(to: "recover \(source)") { () throws(Errno) in
-      try DeletedVolumes(in: node.volumesPath).recover(source, claim: claim, to: directory)
+    let isRecovered = try withHostFailure(to: "recover \(source)") { () throws(Errno) in
+      try DeletedVolumeStore(in: node.volumesPath).recoverVolume(source, claim: claim, to: directory)
     }
     guard isRecovered else {
       throw HostFailure(
@@ -210,7 +210,7 @@ struct LocalVolume {
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try trying(to: "remove \(directory)") { () throws(Errno) in
+    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in
       try Mounts.removeTree(directory)
       try Files.syncDirectory(node.volumesPath)
     }
@@ -225,17 +225,17 @@ struct LocalVolume {
           + "PersistentVolumeClaim; if the PVC was moved after a backup that was then restored, "
           + "run 'keelson hosts move-claim' again")
     }
-    if isPlainDirectory { return .ready(path: data, unlimitedReason: try read(reasonFile)) }
+    if isPlainDirectory { return .ready(path: data, unlimitedReason: try readText(reasonFile)) }
     let lock = try lock()
     defer { extendLifetime(lock) }
     let wasMounted = image.isMounted
     try mount()
-    var reason = try image.protectWrites()
-    if reason == nil { reason = try image.reserve(bytes: bytes) }
+    var reason = try image.reserveSpaceIfSparse()
+    if reason == nil { reason = try image.reserveSpace(bytes: bytes) }
     if let reason {
       throw HostFailure("\(reason); free disk space on the node, or move the data to a new PVC")
     }
-    return try grow(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
+    return try growFileSystem(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
   }
 
   /// Mounts the image. A file system that has failed is released, so the next call can check it.
@@ -249,22 +249,22 @@ struct LocalVolume {
           + "automatically")
     } catch {
       try unmount()
-      for pod in try node.pods() { try VolumeDirectories(pod).release(hostPath: data) }
+      for pod in try node.listPodDirectories() { try VolumeDirectories(pod).killContainersAndUnmount(hostPath: data) }
       throw error
     }
   }
 
   /// Expands the file system to fill the image. Returns false if that is not possible while it is
   /// in use.
-  private func grow(wasMounted: Bool) throws(HostFailure) -> Bool {
-    let bytes = try trying(to: "inspect \(image.file)") { () throws(Errno) in
+  private func growFileSystem(wasMounted: Bool) throws(HostFailure) -> Bool {
+    let bytes = try withHostFailure(to: "inspect \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
-    if Files.exists(sizeFile), try read(sizeFile) == "\(bytes)" { return true }
+    if Files.exists(sizeFile), try readText(sizeFile) == "\(bytes)" { return true }
     if try !image.growMounted() {
       // Links survive a reboot, but no pod runs before the volume has been mounted for it again.
       if wasMounted, try isInUse() { return false }
-      let space = try trying(to: "inspect \(data)") { () throws(Errno) in try Files.space(data) }
+      let space = try withHostFailure(to: "inspect \(data)") { () throws(Errno) in try Files.fileSystemSpace(data) }
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
       let growth = Result { () throws(HostFailure) in
@@ -279,7 +279,7 @@ struct LocalVolume {
 
   /// A terminated pod does not count, because its replacement may arrive before it is cleaned up.
   private func isInUse() throws(HostFailure) -> Bool {
-    try node.pods().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
+    try node.listPodDirectories().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
       (try? pod.readDesiredState()?.isReleased != true) ?? true
     }
   }
@@ -288,19 +288,19 @@ struct LocalVolume {
 
   /// Locks the volume, because volume operations and pod setup run on different threads.
   private func lock() throws(HostFailure) -> FileDescriptor {
-    try trying(to: "lock \(directory)") { () throws(Errno) in
+    try withHostFailure(to: "lock \(directory)") { () throws(Errno) in
       let descriptor = try Files.open(directory, [.read, .directory])
       try descriptor.lock()
       return descriptor
     }
   }
 
-  private func read(_ file: String) throws(HostFailure) -> String {
-    try trying(to: "read \(file)") { () throws(Errno) in try Files.read(file).text }
+  private func readText(_ file: String) throws(HostFailure) -> String {
+    try withHostFailure(to: "read \(file)") { () throws(Errno) in try Files.read(file).text }
   }
 
   private func write(_ text: String, to file: String) throws(HostFailure) {
-    try trying(to: "write \(file)") { () throws(Errno) in try Files.replace(file, with: Bytes(text))
+    try withHostFailure(to: "write \(file)") { () throws(Errno) in try Files.replace(file, with: Bytes(text))
     }
   }
 }

@@ -5,9 +5,9 @@ import NodeAgentCore
 /// Mounts propagate between host and container only below a shared mount (mount_namespaces(7)).
 extension BindMount.Propagation {
   /// Makes one of the pod's directories a shared mount, if this propagation mode needs one.
-  func enable(at directory: String) throws(HostFailure) {
+  func makeSharedMountIfNeeded(at directory: String) throws(HostFailure) {
     if self == .isolated { return }
-    try trying(to: "make \(directory) a shared mount") { () throws(Errno) in
+    try withHostFailure(to: "make \(directory) a shared mount") { () throws(Errno) in
       if !Mounts.isMountPoint(directory) {
         try Mounts.mount(directory, at: directory, .bind)
         // As a peer of the disk's mount, it would leave a hidden copy of every mount below it.
@@ -19,10 +19,10 @@ extension BindMount.Propagation {
 
   /// Throws if mounts would not propagate at a host path. Only the administrator may change the
   /// host's mounts.
-  func require(at path: String) throws(HostFailure) {
+  func checkSupported(at path: String) throws(HostFailure) {
     if self == .isolated { return }
-    let tags = try trying(to: "find the mount of \(path)") { () throws(Errno) in
-      try Self.tags(ofMountWith: path)
+    let tags = try withHostFailure(to: "find the mount of \(path)") { () throws(Errno) in
+      try Self.optionalFields(ofMountWith: path)
     }
     if tags.contains("shared") || self == .hostToContainer && tags.contains("master") { return }
     throw HostFailure(
@@ -32,16 +32,16 @@ extension BindMount.Propagation {
 
   /// Returns the names of the optional fields of the mount that contains a path
   /// (proc_pid_mountinfo(5)).
-  private static func tags(ofMountWith path: String) throws(Errno) -> [Substring] {
-    func rows(_ name: String) throws(Errno) -> [[Substring]] {
+  private static func optionalFields(ofMountWith path: String) throws(Errno) -> [Substring] {
+    func readProcTable(_ name: String) throws(Errno) -> [[Substring]] {
       try Files.read("/proc/self/" + name).text.split(byte: "\n").map { line in
         line.split { $0 == " " || $0 == "\t" }
       }
     }
-    let file = try Files.locate(path, in: try Files.open("/", [.read, .directory]), .asRoot)
-    let id = try rows("fdinfo/\(file.rawValue)").first { $0.first == "mnt_id:" }?.last
+    let file = try Files.resolvePath(path, in: try Files.open("/", [.read, .directory]), .asRoot)
+    let id = try readProcTable("fdinfo/\(file.rawValue)").first { $0.first == "mnt_id:" }?.last
     try file.close()
-    let fields = try rows("mountinfo").first { $0.first == id } ?? []
+    let fields = try readProcTable("mountinfo").first { $0.first == id } ?? []
     return fields.dropFirst(6).prefix { $0 != "-" }.map { field in field.prefix { $0 != ":" } }
   }
 }

@@ -6,21 +6,21 @@ import NodeAgentCore
 ///
 /// Other containers may create links in a volume at any time. So the kernel resolves a subPath
 /// beneath its volume, and the result is bind-mounted at a path that no container can change.
-struct MountSources {
+struct MountSourceResolver {
   let volumes: String
   /// The directory in which this container's subPaths are bind-mounted.
   let bindDirectory: String
   let users: Sandbox.UserNamespace?
   let kubelet: KubeletDirectory
 
-  func prepare(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
-    try trying(to: "remove \(bindDirectory)") { () throws(Errno) in
+  func prepareBindMounts(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
+    try withHostFailure(to: "remove \(bindDirectory)") { () throws(Errno) in
       try Mounts.removeTree(bindDirectory)
     }
     let binds = try mounts.enumerated().map { index, mount throws(HostFailure) in
-      var source = try source(of: mount, bindPath: "\(bindDirectory)/\(index)")
+      var source = try resolveSourcePath(of: mount, bindPath: "\(bindDirectory)/\(index)")
       if let users, try hostPath(of: mount) != nil {
-        source = try idMap(source, of: mount, into: users, at: "\(bindDirectory)/\(index)-shifted")
+        source = try createIDMappedMount(source, of: mount, into: users, at: "\(bindDirectory)/\(index)-shifted")
       }
       var bind = BindMount(source: source, target: mount.target, access: mount.access)
       bind.propagation = mount.propagation
@@ -36,18 +36,18 @@ struct MountSources {
     return binds
   }
 
-  private func source(of mount: VolumeMount, bindPath: String) throws(HostFailure) -> String {
+  private func resolveSourcePath(of mount: VolumeMount, bindPath: String) throws(HostFailure) -> String {
     let host = try hostPath(of: mount)
     let root = host ?? "\(volumes)/\(mount.volume)"
     if host == nil {
-      try mount.propagation.enable(at: root)
+      try mount.propagation.makeSharedMountIfNeeded(at: root)
     } else {
-      if mount.propagation != .isolated, kubelet.contains(hostPath: root) { try kubelet.share() }
-      try mount.propagation.require(at: root)
+      if mount.propagation != .isolated, kubelet.contains(hostPath: root) { try kubelet.makeSharedMount() }
+      try mount.propagation.checkSupported(at: root)
     }
     if mount.subPath.isEmpty { return root }
     do throws(Errno) {
-      let found = try Self.locate(mount.subPath, in: root, creates: mount.createsSubPath)
+      let found = try Self.locatePath(mount.subPath, in: root, creates: mount.createsSubPath)
       // Copies of other pods' mounts would prevent their removal.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
       try createBindTarget(bindPath, isDirectory: found.status().kind == .directory)
@@ -77,7 +77,7 @@ struct MountSources {
 
   /// Returns an ID-mapped mount of a path of the host. Without it, all files would belong to
   /// `nobody` in the pod's user namespace.
-  private func idMap(
+  private func createIDMappedMount(
     _ source: String, of mount: VolumeMount, into users: Sandbox.UserNamespace, at bindPath: String
   ) throws(HostFailure) -> String {
     guard mount.propagation == .isolated else {
@@ -99,7 +99,7 @@ struct MountSources {
   /// Returns the volume's host path, or nil if the volume is in the pod's directory.
   private func hostPath(of mount: VolumeMount) throws(HostFailure) -> String? {
     let volumePath = "\(volumes)/\(mount.volume)"
-    return try trying(to: "find the volume \(volumePath)") { () throws(Errno) in
+    return try withHostFailure(to: "find the volume \(volumePath)") { () throws(Errno) in
       try Files.status(volumePath, followLinks: false).kind == .link
         ? Files.linkTarget(volumePath) : nil
     }
@@ -107,10 +107,10 @@ struct MountSources {
 
   /// The runtime cannot create a mount point in a volume that is already read-only.
   private func makeMountPoint(for inner: BindMount, in outer: BindMount) throws(HostFailure) {
-    try trying(to: "create a mount point for \(inner.target)") { () throws(Errno) in
-      var parts = VolumePath.parts(inner.target).dropFirst(VolumePath.parts(outer.target).count)
+    try withHostFailure(to: "create a mount point for \(inner.target)") { () throws(Errno) in
+      var parts = VolumePath.components(inner.target).dropFirst(VolumePath.components(outer.target).count)
       let file = try Files.status(inner.source).kind == .directory ? nil : parts.popLast()
-      let directory = try Self.locate(parts.joined(separator: "/"), in: outer.source)
+      let directory = try Self.locatePath(parts.joined(separator: "/"), in: outer.source)
       guard let file else { return }
       try ignoringErrno(.exists) { () throws(Errno) in
         try Files.open(file, in: directory, [.write, .create, .exclusive]).close()
@@ -119,20 +119,20 @@ struct MountSources {
   }
 
   /// Finds a path beneath a volume. New directories get the volume's mode and owners.
-  private static func locate(_ path: String, in volume: String, creates: Bool = true) throws(Errno)
+  private static func locatePath(_ path: String, in volume: String, creates: Bool = true) throws(Errno)
     -> FileDescriptor
   {
     let root = try Files.open(volume, [.read, .directory])
     let rootStatus = try root.status()
     var found = try root.duplicate()
     var walked = "."
-    for part in VolumePath.parts(path) {
+    for part in VolumePath.components(path) {
       walked += "/" + part
       do throws(Errno) {
-        found = try Files.locate(walked, in: root, .beneath)
+        found = try Files.resolvePath(walked, in: root, .beneath)
       } catch .crossesDevices {
-        walked = try resolve(walked, in: root)
-        found = try Files.locate(walked, in: root, .beneath)
+        walked = try resolveRelativePath(walked, in: root)
+        found = try Files.resolvePath(walked, in: root, .beneath)
       } catch .notFound where creates {
         // Another pod with this volume may create it concurrently.
         try ignoringErrno(.exists) { () throws(Errno) in
@@ -148,14 +148,14 @@ struct MountSources {
 
   /// Resolves a path with absolute links as the host would, and returns it relative to the volume.
   /// The caller must look the result up beneath the volume, because links can change at any time.
-  private static func resolve(_ path: String, in volume: borrowing FileDescriptor) throws(Errno)
+  private static func resolveRelativePath(_ path: String, in volume: borrowing FileDescriptor) throws(Errno)
     -> String
   {
     let base = try Files.linkTarget(volume.procPath)
     let host = try Files.open("/", [.read, .directory])
     let target: String
     do throws(Errno) {
-      let file = try Files.locate("\(base)/\(path)", in: host, .asRoot)
+      let file = try Files.resolvePath("\(base)/\(path)", in: host, .asRoot)
       target = try Files.linkTarget(file.procPath)
       try file.close()
     } catch {
@@ -164,6 +164,6 @@ struct MountSources {
     guard let inner = (target + "/").removingPrefix(base == "/" ? base : base + "/") else {
       throw .crossesDevices
     }
-    return (["."] + VolumePath.parts(inner)).joined(separator: "/")
+    return (["."] + VolumePath.components(inner)).joined(separator: "/")
   }
 }

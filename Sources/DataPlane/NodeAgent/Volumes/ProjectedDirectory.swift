@@ -16,28 +16,28 @@ struct ProjectedDirectory {
 
   private static let current = "..data"
 
-  static func version(at path: String) throws(Errno) -> String {
+  static func currentVersion(at path: String) throws(Errno) -> String {
     let link = "\(path)/\(current)"
     return Files.exists(link) ? try Files.linkTarget(link) : "..0"
   }
 
-  func ensure(_ files: [ExactString: VolumeContents.File]) throws(Errno) {
+  func ensureFiles(_ files: [ExactString: VolumeContents.File]) throws(Errno) {
     let link = "\(path)/\(Self.current)"
-    var version = try Self.version(at: path)
-    if try !matches(files, in: "\(path)/\(version)") {
+    var version = try Self.currentVersion(at: path)
+    if try !areFilesUpToDate(files, in: "\(path)/\(version)") {
       version = "..\((Int(version.dropFirst(2)) ?? 0) &+ 1)"
       try write(files, to: "\(path)/\(version)")
       let temporaryLink = link + "_tmp"
       try Files.removeTree(temporaryLink)
-      try Files.makeLink(temporaryLink, to: version)
+      try Files.makeSymbolicLink(temporaryLink, to: version)
       try Files.rename(temporaryLink, to: link)
     }
     try linkEntries(
-      Set(files.keys.compactMap { VolumePath.parts($0.string).first.map { ExactString($0) } }),
+      Set(files.keys.compactMap { VolumePath.components($0.string).first.map { ExactString($0) } }),
       of: version)
   }
 
-  private func matches(
+  private func areFilesUpToDate(
     _ files: [ExactString: VolumeContents.File], in directory: String
   ) throws(Errno) -> Bool {
     guard Files.exists(directory) else { return false }
@@ -61,7 +61,7 @@ struct ProjectedDirectory {
     try owners.makeDirectory(directory, mode: 0o755)
     for (name, file) in files {
       var parent = directory
-      for part in VolumePath.parts(name.string).dropLast() {
+      for part in VolumePath.components(name.string).dropLast() {
         parent += "/" + part
         try owners.makeDirectory(parent, mode: 0o755)
       }
@@ -76,7 +76,7 @@ struct ProjectedDirectory {
   private func linkEntries(_ names: Set<ExactString>, of version: String) throws(Errno) {
     let present = Set(try Files.list(path).map { ExactString($0) })
     for name in names.subtracting(present).map(\.string) {
-      try Files.makeLink("\(path)/\(name)", to: "\(Self.current)/\(name)")
+      try Files.makeSymbolicLink("\(path)/\(name)", to: "\(Self.current)/\(name)")
     }
     for name in present.subtracting(names).map(\.string)
     where name != Self.current && name != version {

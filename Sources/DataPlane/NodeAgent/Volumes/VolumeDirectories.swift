@@ -19,7 +19,7 @@ struct VolumeDirectories: Sendable {
   func ensure(_ contents: VolumeContents, in sandbox: Sandbox) throws(HostFailure) {
     if contents.volumes.isEmpty { return }
     let owners = try VolumeOwners(of: contents, in: sandbox.users)
-    try trying(to: "create \(path)") { () throws(Errno) in
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
       // Inaccessible to the host's users, because the volumes in it are world-writable.
       try Files.makeDirectories(path, mode: 0o700)
       guard sandbox.users != nil, try Files.status(path).owner != owners.root else { return }
@@ -27,75 +27,75 @@ struct VolumeDirectories: Sendable {
     }
     for volume in contents.volumes {
       do throws(HostFailure) {
-        try ensure(volume.backing, named: volume.name, owners, group: contents.group)
+        try ensureVolume(volume.backing, named: volume.name, owners, group: contents.group)
       } catch {
-        throw HostFailure(VolumeContents.failure(of: volume.name, error.message))
+        throw HostFailure(VolumeContents.setupFailureMessage(of: volume.name, error.message))
       }
     }
   }
 
-  private func ensure(
-    _ backing: VolumeContents.Backing, named name: String, _ owners: VolumeOwners, group: UInt32?
+  private func ensureVolume(
+    _ backing: VolumeContents.BackingStorage, named name: String, _ owners: VolumeOwners, group: UInt32?
   ) throws(HostFailure) {
     let volumePath = "\(path)/\(name)"
     switch backing {
     case .disk: try ensureDirectory(at: volumePath, owners)
-    case .memory(let bytesMax): try ensureMemory(at: volumePath, bytesMax: bytesMax, owners)
+    case .memory(let bytesMax): try ensureMemoryVolume(at: volumePath, bytesMax: bytesMax, owners)
     case .hugePages(let pageBytes, let bytesMax):
-      try ensureHugePages(at: volumePath, pageBytes: pageBytes, bytesMax: bytesMax, owners)
-    case .host(let host): try ensure(host, named: name, group: group)
+      try ensureHugePagesVolume(at: volumePath, pageBytes: pageBytes, bytesMax: bytesMax, owners)
+    case .host(let host): try ensureHostPathVolume(host, named: name, group: group)
     case .image(let layers):
       if Mounts.isMountPoint(volumePath) { return }
       let overlay = "\(path)/.mounts/\(name)"
-      try trying(to: "remove \(overlay)") { () throws(Errno) in try Mounts.removeTree(overlay) }
-      try ContainerRoot(path: volumePath, bundle: overlay).mount(
+      try withHostFailure(to: "remove \(overlay)") { () throws(Errno) in try Mounts.removeTree(overlay) }
+      try ContainerRootFileSystem(path: volumePath, bundle: overlay).mount(
         layers: layers, users: owners.users)
     case .external: break
     case .files(let files):
-      try ensureMemory(at: volumePath, bytesMax: nil, owners)
-      try trying(to: "write the files of \(volumePath)") { () throws(Errno) in
-        try ProjectedDirectory(path: volumePath, owners: owners).ensure(files)
+      try ensureMemoryVolume(at: volumePath, bytesMax: nil, owners)
+      try withHostFailure(to: "write the files of \(volumePath)") { () throws(Errno) in
+        try ProjectedDirectory(path: volumePath, owners: owners).ensureFiles(files)
       }
     }
   }
 
-  private func ensure(_ requested: HostPath, named name: String, group: UInt32?) throws(HostFailure)
+  private func ensureHostPathVolume(_ requested: HostPath, named name: String, group: UInt32?) throws(HostFailure)
   {
     let node = NodeDirectory(containing: pod)
     var host = requested
-    host.path = KubeletDirectory(of: node).onHost(host.path)
+    host.path = KubeletDirectory(of: node).translateToHostPath(host.path)
     if let local = LocalVolume(atPath: host.path, of: node) {
       guard host.fileSystem?.options.isEmpty != false else {
         throw HostFailure(
           "mountOptions are not supported for a volume that Keelson has provisioned")
       }
       return try local.withMounted { () throws(HostFailure) in
-        try link([name], to: host, group: group)
+        try linkVolumes([name], to: host, group: group)
       }
     }
     if let fileSystem = LocalFileSystem(host) {
       host.path = "\(node.resolved.podsPath)/\(pod.uid)/volumes/.mounts/\(name)"
       try fileSystem.mount(at: host.path)
     }
-    try link([name], to: host, group: group)
+    try linkVolumes([name], to: host, group: group)
   }
 
   /// Makes volumes refer to a path of the host. The group is not shifted for a user namespace,
   /// because such a pod gets an ID-mapped mount.
-  func link(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
-    try trying(to: "create \(path)") { () throws(Errno) in
+  func linkVolumes(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path, mode: 0o700)
     }
-    for name in names { try HostVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
+    for name in names { try HostPathVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
   }
 
-  private func ensureHugePages(
+  private func ensureHugePagesVolume(
     at volumePath: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwners
   ) throws(HostFailure) {
     if Mounts.isMountPoint(volumePath) { return }
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "pagesize=\(pageBytes),mode=1777,uid=\(owners.root),gid=\(owners.group)\(size)"
-    try trying(to: "mount a hugetlbfs at \(volumePath)") { () throws(Errno) in
+    try withHostFailure(to: "mount a hugetlbfs at \(volumePath)") { () throws(Errno) in
       try Files.makeDirectories(volumePath)
       try Mounts.mount("hugetlbfs", at: volumePath, type: "hugetlbfs", options: options)
     }
@@ -105,20 +105,20 @@ struct VolumeDirectories: Sendable {
     if Files.exists(volumePath) { return }
     // Create it atomically, so that a mode that a container has set is never reset.
     let temporaryPath = path + "/.new"
-    try trying(to: "create \(volumePath)") { () throws(Errno) in
+    try withHostFailure(to: "create \(volumePath)") { () throws(Errno) in
       try owners.makeDirectory(temporaryPath, mode: 0o777)
       try Files.rename(temporaryPath, to: volumePath)
     }
   }
 
-  private func ensureMemory(
+  private func ensureMemoryVolume(
     at volumePath: String, bytesMax: Int64?, _ owners: VolumeOwners
   ) throws(HostFailure) {
     if Mounts.isMountPoint(volumePath) { return }
     let mode = String(owners.directoryMode(0o1777), radix: 8)
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "mode=\(mode),uid=\(owners.root),gid=\(owners.group)\(size)"
-    try trying(to: "mount a tmpfs at \(volumePath)") { () throws(Errno) in
+    try withHostFailure(to: "mount a tmpfs at \(volumePath)") { () throws(Errno) in
       try Files.makeDirectories(volumePath)
       do throws(Errno) {
         try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options + ",noswap")
@@ -139,7 +139,7 @@ struct VolumeDirectories: Sendable {
 
   /// Kills the containers that mount a path of the host, and removes their subPath mounts. SIGTERM
   /// would let a Job exit with 0 although its writes were lost.
-  func release(hostPath: String) throws(HostFailure) {
+  func killContainersAndUnmount(hostPath: String) throws(HostFailure) {
     guard hostPaths.contains(hostPath) else { return }
     do {
       for spec in try pod.readDesiredState()?.containers.map(\.spec) ?? [] {
@@ -162,13 +162,13 @@ struct VolumeDirectories: Sendable {
 
   /// Resolves the sources of a container's mounts. Call it before each start of the container,
   /// because a subPath may have changed.
-  func bind(_ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil)
+  func prepareBindMounts(_ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil)
     throws(HostFailure) -> [BindMount]
   {
-    try MountSources(
+    try MountSourceResolver(
       volumes: path, bindDirectory: "\(path)/.subpaths/\(container)", users: users,
       kubelet: KubeletDirectory(of: NodeDirectory(containing: pod))
-    ).prepare(mounts)
+    ).prepareBindMounts(mounts)
   }
 
   func deviceNodes(_ volumes: [VolumeMount]) -> [ContainerEdits.DeviceNode] {
@@ -182,7 +182,7 @@ struct VolumeDirectories: Sendable {
 
   /// Returns the eviction message if the pod exceeds its storage limits, or else nil.
   func limitViolation(over limits: EphemeralStorageLimits) -> String? {
-    limits.violation { consumer in
+    limits.violationMessage { consumer in
       switch consumer {
       case .volume(let name): DiskUsage(of: ["\(path)/\(name)"]).bytes
       case .container(let name): DiskUsage(ofContainer: name, in: pod).bytes
@@ -192,9 +192,9 @@ struct VolumeDirectories: Sendable {
   }
 
   /// Detaches every mount, as a reboot would. Volumes on disk keep their files.
-  func unmount() throws(HostFailure) {
+  func unmountAll() throws(HostFailure) {
     guard Files.exists(path) else { return }
-    try trying(to: "unmount the volumes in \(path)") { () throws(Errno) in
+    try withHostFailure(to: "unmount the volumes in \(path)") { () throws(Errno) in
       try Mounts.removeTree(path + "/.subpaths")
       for name in try Files.list(path) { try Mounts.detach("\(path)/\(name)") }
       try Mounts.removeTree(path + "/.mounts")
@@ -202,9 +202,9 @@ struct VolumeDirectories: Sendable {
   }
 
   /// Removes all volumes. The files of host paths are kept.
-  func remove() throws(HostFailure) {
+  func removeAll() throws(HostFailure) {
     // Unmount first, because a directory walk fails at the mount of a FUSE server that has exited.
-    try unmount()
-    try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try unmountAll()
+    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }
 }

@@ -11,7 +11,7 @@ extension VolumeEnvironmentFile {
     for file in files {
       let name = "\(file.path) in the volume \(file.volume)"
       guard Pod.isValidUID(file.volume) else { throw HostFailure("cannot read \(name)") }
-      let bytes = try trying(to: "read \(name)") { () throws(Errno) in
+      let bytes = try withHostFailure(to: "read \(name)") { () throws(Errno) in
         try ignoringErrno(.notFound) { () throws(Errno) in try file.read(of: pod) }
       }
       guard bytes?.count ?? 0 <= bytesMax else { throw HostFailure("\(name) is larger than 1 MiB") }
@@ -23,7 +23,7 @@ extension VolumeEnvironmentFile {
   /// The pod controls the volume, so the path may be a link to the host, a device or a FIFO.
   private func read(of pod: PodDirectory) throws(Errno) -> Bytes {
     let root = try Files.open("\(pod.path)/volumes/\(volume)", [.read, .directory])
-    let found = try Files.locate(path, in: root, .asRoot)
+    let found = try Files.resolvePath(path, in: root, .asRoot)
     guard try found.status().kind == .file else { throw .invalid }
     let file = try Files.open(found.procPath, .read)
     try found.close()

@@ -10,8 +10,8 @@ extension VolumeImage {
 
   /// Extends the file to at least `bytes` and allocates all of it. Returns the reason if that is
   /// not possible, and the file then keeps its length.
-  func reserve(bytes: Int64) throws(HostFailure) -> String? {
-    try trying(to: "reserve space for \(file)") { () throws(Errno) -> String? in
+  func reserveSpace(bytes: Int64) throws(HostFailure) -> String? {
+    try withHostFailure(to: "reserve space for \(file)") { () throws(Errno) -> String? in
       // Concurrent reservations would both count the same free space.
       let volumesPath = Files.directory(of: Files.directory(of: file))
       let volumes = try Files.open(volumesPath, [.read, .directory])
@@ -22,15 +22,15 @@ extension VolumeImage {
       let size = max(before.size, UInt64(clamping: bytes))
       let missing = size - min(size, before.allocatedBytes)
       let reason = "cannot reserve \(size >> 20) MiB on the node's disk: "
-      let disk = try Files.space(file)
+      let disk = try Files.fileSystemSpace(file)
       if Self.copyOnWrite.contains(disk.fileSystem) {
         return reason + "the file system is copy-on-write"
       }
       if missing == 0, size == before.size { return nil }
-      try DeletedVolumes(in: volumesPath).freeSpace {
-        SpaceReservation($0, freeing: $1).bytesMax >= missing
+      try DeletedVolumeStore(in: volumesPath).freeSpace {
+        VolumeSpaceCheck($0, freeing: $1).bytesMax >= missing
       }
-      guard missing <= SpaceReservation(try Files.space(file)).bytesMax else {
+      guard missing <= VolumeSpaceCheck(try Files.fileSystemSpace(file)).bytesMax else {
         return reason + "the disk would be almost full"
       }
       do throws(Errno) {
@@ -45,8 +45,8 @@ extension VolumeImage {
   }
 
   /// Allocates the holes that a tool has left in a file whose space was reserved before.
-  func fillHoles() throws(HostFailure) {
-    try trying(to: "reserve space for \(file)") { () throws(Errno) in
+  func allocateHoles() throws(HostFailure) {
+    try withHostFailure(to: "reserve space for \(file)") { () throws(Errno) in
       let image = try Files.open(file, .write)
       try image.allocate(from: 0, count: image.status().size)
       try image.sync()
@@ -55,14 +55,14 @@ extension VolumeImage {
 
   /// Reserves the space of a mounted image that is sparse, after `fstrim` or from an earlier
   /// release. Otherwise returns the reason, and makes writes synchronous while the disk is low.
-  func protectWrites() throws(HostFailure) -> String? {
-    let (status, disk) = try trying(to: "inspect \(file)") { () throws(Errno) in
-      (try Files.status(file), try Files.space(file))
+  func reserveSpaceIfSparse() throws(HostFailure) -> String? {
+    let (status, disk) = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
+      (try Files.status(file), try Files.fileSystemSpace(file))
     }
-    let reason = try reserve(bytes: 0)
+    let reason = try reserveSpace(bytes: 0)
     if reason == nil, status.allocatedBytes >= status.size { return nil }
-    let isAtRisk = reason != nil && SpaceReservation(disk).isLow
-    try trying(to: "remount \(mountPoint)") { () throws(Errno) in
+    let isAtRisk = reason != nil && VolumeSpaceCheck(disk).isLow
+    try withHostFailure(to: "remount \(mountPoint)") { () throws(Errno) in
       try Mounts.mount(
         "", at: mountPoint, [.remount, .noDevices, isAtRisk ? Self.synchronous : []],
         options: (reason == nil ? "nodiscard" : "discard") + ",errors=remount-ro")
@@ -71,7 +71,7 @@ extension VolumeImage {
   }
 }
 
-extension SpaceReservation {
+extension VolumeSpaceCheck {
   init(_ disk: FileSystemSpace, freeing freed: UInt64 = 0) {
     self.init(
       availableBytes: Int64(clamping: disk.availableBytes + freed),

@@ -38,15 +38,15 @@ struct VolumeImage {
   func format(from template: String) throws(HostFailure) {
     // `default` gives a small volume the layout of the large one that it may become. Tables and
     // journal need no zeroing, since unwritten blocks read as zeros.
-    try Self.run(
+    try Self.runProgram(
       "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", template, "-E",
       "nodiscard,lazy_itable_init=1,lazy_journal_init=1", file)
-    try fillHoles()
+    try allocateHoles()
   }
 
   /// Extends the file to at least `bytes`, without changing the file system in it.
   private func extend(to bytes: Int64) throws(HostFailure) {
-    try trying(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
+    try withHostFailure(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
       guard try image.status().size < bytes else { return }
       try image.truncate(to: UInt64(bytes))
@@ -58,28 +58,28 @@ struct VolumeImage {
   /// corrupt it, and makes the kernel free the device on the last unmount.
   func mount() throws(HostFailure) {
     if isMounted { return }
-    try trying(to: "create \(mountPoint)") { () throws(Errno) in
+    try withHostFailure(to: "create \(mountPoint)") { () throws(Errno) in
       try Files.makeDirectories(mountPoint)
     }
     // A loop device means that the file system is still mounted in some namespace.
-    if try loopDevice() == nil { try check() }
+    if try loopDevice() == nil { try checkAndRepairFileSystem() }
     // `discard` would release the reserved space.
-    try Self.run(
+    try Self.runProgram(
       "mount", "-n", "-w", "-t", "ext4", "-o",
       "loop,nodev,nodiscard,noinit_itable,errors=remount-ro", file, mountPoint)
   }
 
   /// Replays the journal, and repairs errors as far as that is safe without an administrator.
-  private func check() throws(HostFailure) {
-    try trying(to: "check the file system in \(file)") { () throws(Errno) in
-      let (status, disk) = (try Files.status(file), try Files.space(file))
+  private func checkAndRepairFileSystem() throws(HostFailure) {
+    try withHostFailure(to: "check the file system in \(file)") { () throws(Errno) in
+      let (status, disk) = (try Files.status(file), try Files.fileSystemSpace(file))
       // A replay that cannot write would damage it further.
       if status.allocatedBytes < status.size, disk.availableBytes < Self.checkBytesMin {
         throw .noSpace
       }
     }
     // The exit codes below 4 mean that no error is left.
-    guard try Self.attempt("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
+    guard try Self.runProgramAllowingFailure("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
     throw HostFailure(
       "the volume's file system needs manual repair: on the node, back up the file \(file), "
         + "then run 'e2fsck -f \(file)'")
@@ -87,7 +87,7 @@ struct VolumeImage {
 
   func unmount() throws(HostFailure) {
     guard Files.exists(mountPoint) else { return }
-    try trying(to: "unmount \(mountPoint)") { () throws(Errno) in
+    try withHostFailure(to: "unmount \(mountPoint)") { () throws(Errno) in
       try Mounts.detach(mountPoint)
       // This also removes the copies of the mount in other namespaces.
       try Files.removeDirectory(mountPoint)
@@ -98,8 +98,8 @@ struct VolumeImage {
   /// it does without CAP_SYS_RESOURCE.
   func growMounted() throws(HostFailure) -> Bool {
     guard let device = try loopDevice() else { return false }
-    try Self.run("losetup", "--set-capacity", device)
-    return try Self.attempt("resize2fs", [device]).hasSucceeded
+    try Self.runProgram("losetup", "--set-capacity", device)
+    return try Self.runProgramAllowingFailure("resize2fs", [device]).hasSucceeded
   }
 
   /// Expands the unmounted file system to fill its file. Returns false if it is still in use.
@@ -111,32 +111,32 @@ struct VolumeImage {
     try copy.remove()
     try checkSpaceForCopy(of: usedBytes)
     do throws(HostFailure) {
-      try Self.run("e2image", "-ra", file, copy.file)
+      try Self.runProgram("e2image", "-ra", file, copy.file)
       try copy.extend(to: bytes)
-      let check = try Self.attempt("e2fsck", ["-fp", copy.file])
+      let check = try Self.runProgramAllowingFailure("e2fsck", ["-fp", copy.file])
       // The exit code 1 means that errors were corrected.
       guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.errorSummary)") }
-      try Self.run("resize2fs", copy.file)
+      try Self.runProgram("resize2fs", copy.file)
       // resize2fs truncates a partial last block.
       try copy.extend(to: bytes)
     } catch {
       try copy.remove()
       throw error
     }
-    try trying(to: "replace \(file)") { () throws(Errno) in
+    try withHostFailure(to: "replace \(file)") { () throws(Errno) in
       try Files.open(copy.file, .write).sync()
       try Files.rename(copy.file, to: file)
       try Files.syncDirectory(Files.directory(of: file))
     }
-    try fillHoles()
+    try allocateHoles()
     return true
   }
 
   /// A copy that filled the disk would cause evictions and fail writes to other volumes, on every
   /// retry. So 5% of the disk must stay free.
   private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
-    let disk = try trying(to: "inspect \(file)") { () throws(Errno) in
-      try Files.space(file)
+    let disk = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
+      try Files.fileSystemSpace(file)
     }
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
@@ -146,24 +146,24 @@ struct VolumeImage {
   }
 
   func remove() throws(HostFailure) {
-    try trying(to: "remove \(file)") { () throws(Errno) in try Files.removeTree(file) }
+    try withHostFailure(to: "remove \(file)") { () throws(Errno) in try Files.removeTree(file) }
   }
 
   func loopDevice() throws(HostFailure) -> String? {
-    try Self.run("losetup", "--noheadings", "--output", "NAME", "--associated", file)
+    try Self.runProgram("losetup", "--noheadings", "--output", "NAME", "--associated", file)
       .split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
 
   // MARK: - Programs
 
   @discardableResult
-  private static func run(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
+  private static func runProgram(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
     try VolumeProgram(name).run(arguments, timeout: programTimeout)
   }
 
-  private static func attempt(
+  private static func runProgramAllowingFailure(
     _ name: String, _ arguments: [String]
-  ) throws(HostFailure) -> SubprocessRun {
-    try VolumeProgram(name).attempt(arguments, timeout: programTimeout)
+  ) throws(HostFailure) -> SubprocessResult {
+    try VolumeProgram(name).runAllowingFailure(arguments, timeout: programTimeout)
   }
 }

@@ -15,7 +15,7 @@ struct VolumeProgram {
   ]
 
   init(_ name: String) throws(HostFailure) {
-    guard !name.contains(byte: "/"), let path = Process.find(name, path: SubprocessRun.searchPath)
+    guard !name.contains(byte: "/"), let path = Process.findExecutable(name, path: SubprocessResult.searchPath)
     else {
       throw HostFailure(
         "\(name) is not installed on the node: install the \(Self.packages[name] ?? "e2fsprogs") "
@@ -27,7 +27,7 @@ struct VolumeProgram {
   /// Runs the program and returns its output. Throws if it fails.
   @discardableResult
   func run(_ arguments: [String], timeout: Duration) throws(HostFailure) -> String {
-    let run = try attempt(arguments, timeout: timeout)
+    let run = try runAllowingFailure(arguments, timeout: timeout)
     guard run.hasSucceeded else {
       // mount.nfs prints the cause last, after the errors of the other versions that it tried.
       let lines = run.errors.text.split(byte: "\n").suffix(4).joined(separator: " ")
@@ -37,10 +37,10 @@ struct VolumeProgram {
     return run.output.text
   }
 
-  func attempt(_ arguments: [String], timeout: Duration) throws(HostFailure) -> SubprocessRun {
+  func runAllowingFailure(_ arguments: [String], timeout: Duration) throws(HostFailure) -> SubprocessResult {
     var program = ProcessSpecification(path, arguments)
     // mount(8) and fsck(8) start helpers.
-    program.environment = ["PATH=" + SubprocessRun.searchPath]
-    return try SubprocessRun(program, input: Bytes(), timeout: timeout)
+    program.environment = ["PATH=" + SubprocessResult.searchPath]
+    return try SubprocessResult(program, input: Bytes(), timeout: timeout)
   }
 }

@@ -13,7 +13,7 @@ public struct APICall: Hashable, Sendable {
     APICall(method: "POST", path: path, contentType: "application/json", body: Bytes(object.text()))
   }
 
-  static func merge(_ change: JSONValue, into path: String) -> APICall {
+  static func mergePatch(_ change: JSONValue, into path: String) -> APICall {
     APICall(
       method: "PATCH", path: path, contentType: "application/merge-patch+json",
       body: Bytes(change.text()))
@@ -21,7 +21,7 @@ public struct APICall: Hashable, Sendable {
 
   /// Returns the path of a namespaced resource. The names come from the store, so each is escaped
   /// to remain one segment.
-  static func path(in namespace: String, _ segments: String...) -> String {
+  static func namespacedPath(in namespace: String, _ segments: String...) -> String {
     (["/api/v1/namespaces"] + ([namespace] + segments).map(PercentEncoding.encoded)).joined(
       separator: "/")
   }

@@ -63,14 +63,14 @@ public struct EventRecorder: Core {
     self.node = node
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events {
       switch event {
       case .tick: break
       case .record(let podEvent):
         enqueue(podEvent, at: moment)
-        if podEvent.reason == "Started" { postpone(now: now) }
+        if podEvent.reason == "Started" { postponeSending(now: now) }
       case .responseReceived(let status): state = .waiting(until: now + handleResponse(status))
       }
     }
@@ -83,23 +83,23 @@ public struct EventRecorder: Core {
     state = .idle
     while let podEvent = queue.popFirst() {
       queued.remove(podEvent)
-      guard let call = series[podEvent]?.call(from: node) else { continue }
+      guard let call = series[podEvent]?.makeWriteCall(from: node) else { continue }
       state = .sending(podEvent)
       return effects.append(.send(call))
     }
   }
 
   /// Postpones sending, because one container start is often followed by more, as in a rollout.
-  private mutating func postpone(now: Instant) {
+  private mutating func postponeSending(now: Instant) {
     guard case .waiting(let due) = state, let delayDeadline else { return }
     state = .waiting(until: max(due, min(now + Self.delay, delayDeadline)))
   }
 
-  private mutating func enqueue(_ original: PodEventRecord, at moment: Moment) {
+  private mutating func enqueue(_ original: PodEventRecord, at moment: ClockReading) {
     var podEvent = original
-    podEvent.message = EventSeries.truncated(original.message)
+    podEvent.message = EventSeries.truncatedMessage(original.message)
     if !queued.contains(podEvent), queue.count < Self.queuedMax,
-      checkRateLimit(podEvent, at: moment.instant)
+      consumeRateLimit(podEvent, at: moment.instant)
     {
       if series[podEvent] == nil { startSeries(podEvent, at: moment.wall) }
       queued.insert(podEvent)
@@ -110,7 +110,7 @@ public struct EventRecorder: Core {
     series[podEvent]?.last = moment.wall
   }
 
-  private mutating func checkRateLimit(_ podEvent: PodEventRecord, at now: Instant) -> Bool {
+  private mutating func consumeRateLimit(_ podEvent: PodEventRecord, at now: Instant) -> Bool {
     let key = RateLimitKey(uid: podEvent.pod.uid, reason: podEvent.reason)
     let refillTime = max(burstRefillTimes[key] ?? now, now) + Self.refill
     guard refillTime - now <= Self.refill * Self.burst else { return false }
@@ -138,10 +138,10 @@ public struct EventRecorder: Core {
     // The Event has expired, or was created by an earlier call whose response was lost.
     case 404 where wasStored, 409 where !wasStored:
       series[podEvent]?.isStored = !wasStored
-      retry(podEvent)
+      requeueForRetry(podEvent)
       return Self.pause
     case 429, 500...:
-      retry(podEvent)
+      requeueForRetry(podEvent)
       return Self.retryPause
     // A rejection, such as in a terminating namespace, is not retried, because it would recur.
     default: break
@@ -150,7 +150,7 @@ public struct EventRecorder: Core {
     return Self.pause
   }
 
-  private mutating func retry(_ podEvent: PodEventRecord) {
+  private mutating func requeueForRetry(_ podEvent: PodEventRecord) {
     failures += 1
     if failures == Self.attemptsMax {
       failures = 0

@@ -21,12 +21,12 @@ struct EventSeries {
     self.podEvent = podEvent
     var stem = podEvent.pod.name.prefix(Self.stemBytesMax)
     while stem.last == "." || stem.last == "-" { stem.removeLast() }
-    name = "\(stem).\(Hex.digits(serial))"
+    name = "\(stem).\(Hex.zeroPadded(serial))"
     first = time
     last = time
   }
 
-  static func truncated(_ message: String) -> String {
+  static func truncatedMessage(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var bytes = 0
     let prefix = message.unicodeScalars.prefix { scalar in
@@ -36,13 +36,13 @@ struct EventSeries {
     return String(prefix) + "..."
   }
 
-  func call(from node: String) -> APICall {
+  func makeWriteCall(from node: String) -> APICall {
     let pod = podEvent.pod
     let count = JSONValue.number(JSONNumber(Int64(count)))
     if isStored {
-      return .merge(
+      return .mergePatch(
         ["count": count, "lastTimestamp": .string(last.rfc3339)],
-        into: APICall.path(in: pod.namespace, "events", name))
+        into: APICall.namespacedPath(in: pod.namespace, "events", name))
     }
     let involved: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "namespace": .string(pod.namespace),
@@ -56,6 +56,6 @@ struct EventSeries {
       "source": ["component": "kubelet", "host": .string(node)],
       "reportingComponent": "kubelet", "reportingInstance": .string(node),
     ]
-    return .create(event, at: APICall.path(in: pod.namespace, "events"))
+    return .create(event, at: APICall.namespacedPath(in: pod.namespace, "events"))
   }
 }

@@ -12,12 +12,12 @@ extension PodTokenRequest {
     ]
     return .create(
       ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec],
-      at: APICall.path(in: pod.namespace, "serviceaccounts", account, "token"))
+      at: APICall.namespacedPath(in: pod.namespace, "serviceaccounts", account, "token"))
   }
 
-  public func outcome(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
+  public func parseResponse(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
     guard let response = try? JSONValue(parsing: body) else {
-      return .failure(failure("the API server returned status \(status) with invalid JSON"))
+      return .failure(makeFetchFailure("the API server returned status \(status) with invalid JSON"))
     }
     guard let text = response["status"]?["token"]?.string, !text.isEmpty,
       let expiry = response["status"]?["expirationTimestamp"]?.string.flatMap(
@@ -25,12 +25,12 @@ extension PodTokenRequest {
     else {
       let reason =
         response["message"]?.string ?? "the API server returned status \(status) without a token"
-      return .failure(failure(reason))
+      return .failure(makeFetchFailure(reason))
     }
     return .success(IssuedToken(text: text, expiry: expiry))
   }
 
-  public func failure(_ reason: String) -> HostFailure {
+  public func makeFetchFailure(_ reason: String) -> HostFailure {
     HostFailure("failed to fetch token for service account \"\(account)\": \(reason)")
   }
 }

@@ -12,21 +12,21 @@ public struct SecretRequest: Sendable {
 
   public var call: APICall {
     APICall(
-      method: "GET", path: APICall.path(in: key.namespace, "secrets", key.name),
+      method: "GET", path: APICall.namespacedPath(in: key.namespace, "secrets", key.name),
       contentType: "application/json", body: Bytes())
   }
 
-  public func outcome(status: Int, body: Bytes) -> Result<[String: String], HostFailure> {
+  public func parseResponse(status: Int, body: Bytes) -> Result<[String: String], HostFailure> {
     let response = try? JSONValue(parsing: body)
     guard status == 200, let response else {
       let reason = response?["message"]?.string ?? "the API server returned status \(status)"
-      return .failure(failure(reason))
+      return .failure(makeFetchFailure(reason))
     }
     let data = CoreV1.Secret(value: response).data.dictionary
     return .success(data.compactMapValues { Base64.decode($0)?.text })
   }
 
-  public func failure(_ reason: String) -> HostFailure {
+  public func makeFetchFailure(_ reason: String) -> HostFailure {
     HostFailure("failed to read the Secret \(key.namespace)/\(key.name): \(reason)")
   }
 }

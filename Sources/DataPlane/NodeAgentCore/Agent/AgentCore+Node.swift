@@ -8,7 +8,7 @@ extension AgentCore {
     let transitions = node?.transitions ?? [:]
     if report.runtimeHandlers != node?.runtimeHandlers {
       // Some pods may be waiting for a runtime that has just been installed.
-      for uid in podUIDs { requeue(uid, at: context.now) }
+      for uid in podUIDs { requeuePod(uid, at: context.now) }
     }
     node = report
     node?.transitions = transitions
@@ -17,16 +17,16 @@ extension AgentCore {
     var withoutDevices = report
     withoutDevices.devices = [:]
     nodeInfo = withoutDevices.json.object.map(NodeSummary.init)
-    reportNode(&context)
+    queueNodeReport(&context)
   }
 
-  mutating func reportNode(_ context: inout StepContext) {
+  mutating func queueNodeReport(_ context: inout StepContext) {
     guard var report = node else { return }
     report.pressures = pressureTracker.pressures
     report.isShuttingDown = shutdown?.request.drains == true
-    report.recordTransitions(at: context.moment.wall)
+    report.recordConditionTransitions(at: context.moment.wall)
     node = report
-    reports.set(
+    reports.setDesiredValue(
       Bytes(report.json.text()), at: keys.actualNode, by: context.now + configuration.reportDelay)
   }
 }

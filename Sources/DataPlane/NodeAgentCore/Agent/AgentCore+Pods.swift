@@ -51,40 +51,40 @@ extension AgentCore {
       defer { configuration.crashContext?.clear() }
       pods[stored.uid]?.isSavingSpec = false
       let decodingContext = decodingContext
-      pods[stored.uid]?.specSaved(stored, for: decodingContext, at: context.moment)
+      pods[stored.uid]?.handleSpecSaved(stored, for: decodingContext, at: context.moment)
       saveSpec(stored.uid, &context)
-      plan(stored.uid, &context)
+      planPod(stored.uid, &context)
     case .specSaveFailed(let uid):
       pods[uid]?.isSavingSpec = false
-      requeue(uid, at: context.now + Self.retryDelay)
-      reportUnmanaged(uid, &context)
+      requeuePod(uid, at: context.now + Self.retryDelay)
+      reportUnmanagedPod(uid, &context)
     case .desiredStateSaved(let uid, let desiredState):
-      pods[uid]?.desiredStateSaved(desiredState)
-      plan(uid, &context)
+      pods[uid]?.handleDesiredStateSaved(desiredState)
+      planPod(uid, &context)
     case .desiredStateSaveFailed(let uid):
       pods[uid]?.pendingDesiredState = nil
-      requeue(uid, at: context.now + Self.retryDelay)
+      requeuePod(uid, at: context.now + Self.retryDelay)
       runProbes(uid, &context)
-      if pods[uid]?.canPlan == true { report(uid, &context) }
+      if pods[uid]?.canPlan == true { queuePodReport(uid, &context) }
     case .exitUnrecorded(let uid, let process):
       pods[uid]?.health.recordExit(of: process, now: context.now)
-      plan(uid, &context)
+      planPod(uid, &context)
     case .observed(let uid, let observedState, let isSupervised):
       pods[uid]?.observe(
         observedState, isSupervisorLockHeld: isSupervised, backoff: planner.backoff,
         at: context.moment)
-      plan(uid, &context)
+      planPod(uid, &context)
     case .callCompleted(let call, let outcome):
       // Most probe results are unchanged, and planning costs more than many probes do.
       let hasChanged = pods[call.uid]?.handle(outcome, of: call, now: context.now) ?? false
-      if hasChanged { plan(call.uid, &context) } else { runProbes(call.uid, &context) }
+      if hasChanged { planPod(call.uid, &context) } else { runProbes(call.uid, &context) }
     case .supervisorExited(let uid, let exit):
       guard pods[uid] != nil else { return }
       if exit != .normal {
         context.log("pod supervisor exited unexpectedly", [["pod", uid], ["end", "\(exit)"]])
       }
-      pods[uid]?.supervisorExited(exit, now: context.now)
-      plan(uid, &context)
+      pods[uid]?.handleSupervisorExit(exit, now: context.now)
+      planPod(uid, &context)
     }
   }
 
@@ -94,13 +94,13 @@ extension AgentCore {
         "failed to set up or clean up a pod", [["pod", uid], ["error", failure.message]])
     }
     switch event {
-    case .host(.done), .mounted: volumes.podsChanged(now: context.now)
+    case .host(.done), .mounted: volumes.retryWaitingOperations(now: context.now)
     case .host, .pulling, .image, .token, .measured, .devices, .files: break
     }
     withPrerequisites(of: uid, &context) { pod, podContext in
       pod.prerequisites.handle(event, &podContext)
     }
-    plan(uid, &context)
+    planPod(uid, &context)
   }
 
   /// Runs `body` on a pod's prerequisites, and emits the resulting commands, events and wake-up
@@ -115,14 +115,14 @@ extension AgentCore {
     body(&pods.values[index], &podContext)
     context.effects += podContext.commands.map { .prerequisite(uid: uid, $0) }
     if !podContext.events.isEmpty, let pod = pods.values[index].pod {
-      context.effects += podContext.events.map { .recordEvent($0.event(of: pod)) }
+      context.effects += podContext.events.map { .recordEvent($0.eventRecord(of: pod)) }
     }
-    if let due = podContext.wakeTime { requeue(uid, at: due) }
+    if let due = podContext.wakeTime { requeuePod(uid, at: due) }
   }
 
   /// Returns the names of the pod's init containers that are not sidecars, or nil if there is no
   /// valid pod.
-  func runToCompletionContainers(of uid: String) -> Set<String>? {
+  func runToCompletionContainerNames(of uid: String) -> Set<String>? {
     pods[uid]?.pod.map { pod in
       Set(pod.initContainers.map(\.name).filter { !pod.isSidecar($0) })
     }
@@ -130,14 +130,14 @@ extension AgentCore {
 
   // MARK: - Planning
 
-  mutating func plan(_ uid: String, _ context: inout StepContext) {
+  mutating func planPod(_ uid: String, _ context: inout StepContext) {
     guard pods[uid]?.canPlan == true else { return }
     configuration.crashContext?.set("pod", uid)
     defer { configuration.crashContext?.clear() }
-    if let due = pods[uid]?.checkSupervisor(now: context.now) { requeue(uid, at: due) }
-    watchSources(of: uid, &context)
+    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) { requeuePod(uid, at: due) }
+    updateSourceWatches(of: uid, &context)
     if pods[uid]?.awaitsSources == true { return }
-    let rejection = admit(uid, &context)
+    let rejection = runAdmission(uid, &context)
     if pods[uid]?.isStarting == false { startQueue.remove(uid) }
     let node = AgentPod.NodeContext(
       planner: planner, decodingContext: decodingContext, rejection: rejection,
@@ -160,29 +160,29 @@ extension AgentCore {
       case .startSupervisor: if !node.isQueuedForStart { startSupervisor(uid, &context) }
       case .preStop(let container):
         guard let target = pods[uid]?.probeTarget(host: configuration.address),
-          let call = pods[uid]?.health.preStop(container, of: target, now: context.now)
+          let call = pods[uid]?.health.startPreStopCall(container, of: target, now: context.now)
         else { break }
         context.effects.append(.runtime(.call(call)))
       // The pod's prerequisites already handle this.
       case .prepare: break
       case .tearDown:
         withPrerequisites(of: uid, &context) { pod, podContext in
-          pod.prerequisites.tearDown(&podContext)
+          pod.prerequisites.advanceTeardown(&podContext)
         }
-      case .wake(let due): requeue(uid, at: due)
+      case .wake(let due): requeuePod(uid, at: due)
       case .removePod:
         // The pod was recreated in the meantime, and is planned again when its spec is saved.
         guard pods[uid]?.isSavingSpec == false, pods[uid]?.pendingSpec == nil else { return }
         pods[uid] = nil
         requeueTimes[uid] = nil
         nextProbeTimes[uid] = nil
-        reports.set(nil, at: keys.actualPod(uid), by: context.now + configuration.reportDelay)
+        reports.setDesiredValue(nil, at: keys.actualPodKey(uid), by: context.now + configuration.reportDelay)
         context.effects.append(.runtime(.removePod(uid: uid)))
         return
       }
     }
     runProbes(uid, &context)
-    report(uid, &context)
+    queuePodReport(uid, &context)
   }
 
   /// Starts the pod's probes and hooks that are due, and schedules the next ones.
@@ -200,38 +200,38 @@ extension AgentCore {
 
   private mutating func startSupervisor(_ uid: String, _ context: inout StepContext) {
     if let due = pods[uid]?.supervisorBackoff.notBefore, due > context.now {
-      return requeue(uid, at: due)
+      return requeuePod(uid, at: due)
     }
-    pods[uid]?.supervisorStarted(now: context.now)
-    if let due = pods[uid]?.checkSupervisor(now: context.now) { requeue(uid, at: due) }
+    pods[uid]?.handleSupervisorStart(now: context.now)
+    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) { requeuePod(uid, at: due) }
     context.effects.append(.runtime(.startSupervisor(uid: uid)))
   }
 
-  mutating func requeue(_ uid: String, at due: Instant) {
+  mutating func requeuePod(_ uid: String, at due: Instant) {
     requeueTimes[uid] = min(requeueTimes[uid] ?? due, due)
   }
 
   /// Reports a pod whose directory cannot be used, so that its last status does not stay Ready.
-  private mutating func reportUnmanaged(_ uid: String, _ context: inout StepContext) {
+  private mutating func reportUnmanagedPod(_ uid: String, _ context: inout StepContext) {
     guard pods[uid]?.hasSpec == false, let spec = pods[uid]?.pendingSpec else { return }
     var pod = AgentPod(uid: uid)
-    pod.specSaved(StoredPod(uid: uid, spec: spec), for: decodingContext, at: context.moment)
+    pod.handleSpecSaved(StoredPod(uid: uid, spec: spec), for: decodingContext, at: context.moment)
     // A deleted pod would be reported as terminated, although its containers may still run.
     guard case .run = pod.intent else { return }
-    pod.supervisorExited(
+    pod.handleSupervisorExit(
       .failed("the node agent cannot use the pod's directory on disk: see its log"),
       now: context.now)
-    let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
-    reports.set(report, at: keys.actualPod(uid), by: context.now)
+    let report = pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses)
+    reports.setDesiredReport(report, at: keys.actualPodKey(uid), by: context.now)
   }
 
   /// Queues the pod's status report. The report of a starting pod is delayed for a limited time, so
   /// that it is usually written only once, when the pod runs. So is that of a pod whose containers
   /// may be about to exit or become ready. The final report waits for the teardown, so that a
   /// replacement pod finds the host ports free.
-  private mutating func report(_ uid: String, _ context: inout StepContext) {
+  private mutating func queuePodReport(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid] else { return }
-    let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
+    let report = pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses)
     let isTearingDown = pod.desiredState?.isReleased == true && !pod.prerequisites.host.isEmpty
     let delay: Duration =
       if report.status.isStarting || pod.health.isSettling || isTearingDown {
@@ -242,6 +242,6 @@ extension AgentCore {
       } else {
         configuration.reportDelay
       }
-    reports.set(report, at: keys.actualPod(uid), by: context.now + delay)
+    reports.setDesiredReport(report, at: keys.actualPodKey(uid), by: context.now + delay)
   }
 }

@@ -37,7 +37,7 @@ extension AgentCore {
       revision: spec.revision, json: json, requiredRevision: requiredRevision)
     services[namespace]?.informer.requireRevision(requiredRevision)
     let next = isNew ? services[namespace]?.informer.startListing() : .changed([])
-    perform(next, in: namespace, &context)
+    performServiceInformerAction(next, in: namespace, &context)
   }
 
   var podsAwaitingServices: [String] { services.values.flatMap(\.waiting.keys) }
@@ -60,46 +60,46 @@ extension AgentCore {
   ) {
     guard let namespace = services.first(where: { $0.value.pendingList == id })?.key else { return }
     let next = services[namespace]?.informer.handle(result, now: context.now, random: &random)
-    perform(next, in: namespace, &context)
+    performServiceInformerAction(next, in: namespace, &context)
   }
 
   mutating func handleServicesDelivery(
-    _ id: StoreWatchID, _ delivery: StoreDelivery, _ context: inout StepContext
+    _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard let namespace = services.first(where: { $0.value.informer.watch == id })?.key else {
       return
     }
     let next = services[namespace]?.informer.handle(delivery, now: context.now, random: &random)
-    perform(next, in: namespace, &context)
+    performServiceInformerAction(next, in: namespace, &context)
   }
 
-  mutating func servicesTick(_ context: inout StepContext) {
+  mutating func runServiceInformerTimers(_ context: inout StepContext) {
     for namespace in services.filter({ $0.value.informer.nextDue != nil }).keys.sorted() {
-      perform(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
+      performServiceInformerAction(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
     }
   }
 
   /// Performs the request of a namespace's informer, or applies its result.
-  private mutating func perform(
+  private mutating func performServiceInformerAction(
     _ next: Informer.Action?, in namespace: String, _ context: inout StepContext
   ) {
     switch next {
     case .list(let request):
-      let id = call(.range(request), &context)
+      let id = sendStoreCall(.range(request), &context)
       services[namespace]?.pendingList = id
     case .listed(let records):
       services[namespace]?.replaceAll(with: records)
-      let watch = session.nextWatch()
+      let watch = session.nextWatchID()
       if let request = services[namespace]?.informer.startWatch(watch) {
         context.effects.append(.store(.watch(watch, request)))
       }
-      perform(.changed([]), in: namespace, &context)
+      performServiceInformerAction(.changed([]), in: namespace, &context)
     case .changed(let changes):
-      for change in changes { services[namespace]?.update(change.key, to: change.value?.value) }
-      for (uid, spec) in services[namespace]?.removeExpanded() ?? [] {
+      for change in changes { services[namespace]?.updateRecord(change.key, to: change.value?.value) }
+      for (uid, spec) in services[namespace]?.takeExpandedPods() ?? [] {
         setPendingSpec(uid, spec, &context)
       }
-      perform(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
+      performServiceInformerAction(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
       guard services[namespace]?.waiting.isEmpty == false else { return }

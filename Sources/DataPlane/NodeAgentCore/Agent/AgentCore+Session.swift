@@ -14,7 +14,7 @@ extension AgentCore {
   /// which fences off that agent's delayed writes.
   mutating func openSession(_ context: inout StepContext) {
     if let lease = session.lease {
-      let id = call(.leaseKeepAlive(id: lease), &context)
+      let id = sendStoreCall(.leaseKeepAlive(id: lease), &context)
       session.heartbeat = .checkingLease(id, lease: lease)
     } else {
       grantLease(&context)
@@ -23,7 +23,7 @@ extension AgentCore {
 
   private mutating func grantLease(_ context: inout StepContext) {
     session.lease = nil
-    let id = call(.leaseGrant(ttlSeconds: configuration.leaseSeconds), &context)
+    let id = sendStoreCall(.leaseGrant(ttlSeconds: configuration.leaseSeconds), &context)
     session.heartbeat = .grantingLease(id)
   }
 
@@ -33,7 +33,7 @@ extension AgentCore {
       compare: [Compare(target: .create, key: key, targetUnion: .createRevision(0))],
       success: [RequestOp(request: .put(PutRequest(key: key, lease: lease)))],
       failure: [RequestOp(request: .range(RangeRequest(key: key)))])
-    session.heartbeat = .creating(call(.txn(request), &context), lease: lease)
+    session.heartbeat = .creating(sendStoreCall(.txn(request), &context), lease: lease)
   }
 
   private mutating func replaceHeartbeat(
@@ -45,10 +45,10 @@ extension AgentCore {
       ],
       success: [RequestOp(request: .put(PutRequest(key: found.key, lease: lease)))])
     session.heartbeat = .replacing(
-      call(.txn(request), &context), lease: lease)
+      sendStoreCall(.txn(request), &context), lease: lease)
   }
 
-  mutating func handleResponse(
+  mutating func handleStoreResponse(
     _ id: StoreCallID, _ result: StoreResult, _ context: inout StepContext
   ) {
     switch session.heartbeat {
@@ -62,10 +62,10 @@ extension AgentCore {
         retrySession("failed to replace the node's heartbeat key in the store", result, &context)
       }
     case .established(let active) where active.renewal == .inFlight(id):
-      handleRenewal(active, result, &context)
+      handleLeaseRenewal(active, result, &context)
     case .disconnected, .checkingLease, .grantingLease, .creating, .replacing, .established:
       if session.pendingList == id {
-        handleInformer(
+        performInformerAction(
           session.informer?.handle(result, now: context.now, random: &random), &context)
       } else if let write = session.writes.removeValue(forKey: id) {
         handleWriteResponse(write, result, &context)
@@ -122,13 +122,13 @@ extension AgentCore {
   private mutating func retrySession(
     _ message: String, _ result: StoreResult, _ context: inout StepContext
   ) {
-    let delay = session.nextBackoff(&random)
-    let fields = [["cause", Self.cause(result)], ["again_in", "\(delay)"]]
+    let delay = session.nextRetryDelay(&random)
+    let fields = [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]]
     context.log(message, fields)
     session.heartbeat = .disconnected(until: context.now + delay)
   }
 
-  static func cause(_ result: StoreResult) -> String {
+  static func failureDescription(_ result: StoreResult) -> String {
     switch result {
     case .rejected(let status): status.text
     case .unknown: "no response"
@@ -140,21 +140,21 @@ extension AgentCore {
   {
     session.resetBackoff()
     session.heartbeat = .established(
-      AgentSession.ActiveHeartbeat(
+      AgentStoreSession.ActiveHeartbeat(
         lease: lease, fence: fence, renewal: .due(context.now + renewalInterval)))
     // List the desired state and the reports at one revision, and then watch only the desired
     // state.
     session.informer = Informer(
-      keys.prefix, watching: keys.desired, backoff: AgentSession.backoff)
-    handleInformer(session.informer?.startListing(), &context)
+      keys.prefix, watching: keys.desired, backoff: AgentStoreSession.backoff)
+    performInformerAction(session.informer?.startListing(), &context)
   }
 
   private var renewalInterval: Duration {
     .milliseconds(configuration.leaseSeconds * 1000 / 3)
   }
 
-  private mutating func handleRenewal(
-    _ active: AgentSession.ActiveHeartbeat, _ result: StoreResult, _ context: inout StepContext
+  private mutating func handleLeaseRenewal(
+    _ active: AgentStoreSession.ActiveHeartbeat, _ result: StoreResult, _ context: inout StepContext
   ) {
     var active = active
     switch result {
@@ -169,10 +169,10 @@ extension AgentCore {
       session.resetBackoff()
       grantLease(&context)
     case .rejected, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
-      let delay = session.nextBackoff(&random)
+      let delay = session.nextRetryDelay(&random)
       context.log(
         "failed to renew the node's heartbeat lease",
-        [["cause", Self.cause(result)], ["again_in", "\(delay)"]])
+        [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]])
       active.renewal = .due(context.now + delay)
       session.heartbeat = .established(active)
       publishSessionState(hasSession: false, &context)
@@ -190,7 +190,7 @@ extension AgentCore {
     stopInformer(&context)
     session.writes = [:]
     reports.abandonWrites(now: context.now)
-    session.heartbeat = .disconnected(until: context.now + session.nextBackoff(&random))
+    session.heartbeat = .disconnected(until: context.now + session.nextRetryDelay(&random))
   }
 
   mutating func stopInformer(_ context: inout StepContext) {
@@ -205,47 +205,47 @@ extension AgentCore {
     context.effects.append(.sessionChanged(hasSession))
   }
 
-  mutating func sessionTick(_ context: inout StepContext) {
+  mutating func runSessionTimers(_ context: inout StepContext) {
     switch session.heartbeat {
     case .disconnected(let until):
       if let until, until <= context.now { openSession(&context) }
     case .established(var active):
       if case .due(let time) = active.renewal, time <= context.now {
-        active.renewal = .inFlight(call(.leaseKeepAlive(id: active.lease), &context))
+        active.renewal = .inFlight(sendStoreCall(.leaseKeepAlive(id: active.lease), &context))
         session.heartbeat = .established(active)
       }
     case .checkingLease, .grantingLease, .creating, .replacing: break
     }
-    handleInformer(session.informer?.dueAction(now: context.now), &context)
+    performInformerAction(session.informer?.dueAction(now: context.now), &context)
   }
 
-  mutating func call(_ call: StoreCall, _ context: inout StepContext) -> StoreCallID {
-    let id = session.nextCall()
+  mutating func sendStoreCall(_ call: StoreCall, _ context: inout StepContext) -> StoreCallID {
+    let id = session.nextCallID()
     context.effects.append(.store(.call(id, call)))
     return id
   }
 
   // MARK: - Desired state
 
-  mutating func handleDelivery(
-    _ id: StoreWatchID, _ delivery: StoreDelivery, _ context: inout StepContext
+  mutating func handleWatchDelivery(
+    _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard session.informer?.watch == id else {
       handleSourceDelivery(id, delivery, &context)
       return handleServicesDelivery(id, delivery, &context)
     }
-    handleInformer(session.informer?.handle(delivery, now: context.now, random: &random), &context)
+    performInformerAction(session.informer?.handle(delivery, now: context.now, random: &random), &context)
   }
 
   /// Performs the informer's requests, and applies its results.
-  private mutating func handleInformer(_ next: Informer.Action?, _ context: inout StepContext) {
+  private mutating func performInformerAction(_ next: Informer.Action?, _ context: inout StepContext) {
     switch next {
-    case .list(let request): session.pendingList = call(.range(request), &context)
-    case .listed(let found): handleList(found, &context)
+    case .list(let request): session.pendingList = sendStoreCall(.range(request), &context)
+    case .listed(let found): handleDesiredStateList(found, &context)
     case .changed(let changes):
       for change in changes {
-        if let name = keys.volume(forKey: change.key) { updateVolume(name, change.value, &context) }
-        guard let uid = NodeKeys.uid(of: change.key, below: keys.desiredPods) else { continue }
+        if let name = keys.volumeName(forKey: change.key) { updateVolume(name, change.value, &context) }
+        guard let uid = NodeStoreKeys.podUID(of: change.key, below: keys.desiredPods) else { continue }
         if let entry = change.value {
           updatePod(uid, revision: entry.modRevision, value: entry.value, &context)
         } else {
@@ -261,12 +261,12 @@ extension AgentCore {
     }
   }
 
-  private mutating func handleList(_ found: [KeyValue], _ context: inout StepContext) {
+  private mutating func handleDesiredStateList(_ found: [KeyValue], _ context: inout StepContext) {
     initialSync = .completed
     var missing = Set(pods.keys.filter { !StaticPod.isStatic($0) } + podsAwaitingServices)
     var reported: [KeyValue] = []
     for entry in found {
-      if let uid = NodeKeys.uid(of: entry.key, below: keys.desiredPods) {
+      if let uid = NodeStoreKeys.podUID(of: entry.key, below: keys.desiredPods) {
         missing.remove(uid)
         updatePod(uid, revision: entry.modRevision, value: entry.value, &context)
       } else if entry.key == keys.actualNode || entry.key.hasPrefix(keys.actualPods)
@@ -277,9 +277,9 @@ extension AgentCore {
     }
     for uid in missing.sorted() { deletePod(uid, &context) }
     handleVolumeList(found, &context)
-    restoreHealth(reported, &context)
-    reports.resync(reported, now: context.now + configuration.reportDelay)
-    let watch = session.nextWatch()
+    restorePodHealth(reported, &context)
+    reports.replaceStoredValues(reported, now: context.now + configuration.reportDelay)
+    let watch = session.nextWatchID()
     if let request = session.informer?.startWatch(watch) {
       context.effects.append(.store(.watch(watch, request)))
     }
@@ -288,7 +288,7 @@ extension AgentCore {
         "established a session with the store",
         [
           ["revision", "\(session.informer?.revision ?? 0)"],
-          ["lease", Hex.digits(UInt64(bitPattern: active.lease))],
+          ["lease", Hex.zeroPadded(UInt64(bitPattern: active.lease))],
         ], isWarning: false)
     }
     publishSessionState(hasSession: true, &context)
@@ -296,18 +296,18 @@ extension AgentCore {
 
   /// Restores pod health from the stored statuses before any write, so that a still unknown probe
   /// result does not replace a known one.
-  private mutating func restoreHealth(_ reported: [KeyValue], _ context: inout StepContext) {
+  private mutating func restorePodHealth(_ reported: [KeyValue], _ context: inout StepContext) {
     for entry in reported {
-      guard let uid = NodeKeys.uid(of: entry.key, below: keys.actualPods),
+      guard let uid = NodeStoreKeys.podUID(of: entry.key, below: keys.actualPods),
         pods[uid]?.health.hasUnknownProbeResult == true
       else { continue }
       do throws(JSONError) {
         let record = pods[uid]?.observedState
-        try pods[uid]?.health.restore(entry.value, observedState: record)
+        try pods[uid]?.health.restoreProbeResults(entry.value, observedState: record)
       } catch {
         context.log("failed to parse a stored pod status", [["pod", uid], ["error", "\(error)"]])
       }
-      plan(uid, &context)
+      planPod(uid, &context)
     }
   }
 
@@ -318,15 +318,15 @@ extension AgentCore {
   mutating func writeReports(_ context: inout StepContext) {
     guard session.canWrite, let active = session.activeHeartbeat else { return }
     while reports.writesInFlight < configuration.writesMax,
-      let write = reports.next(now: context.now)
+      let write = reports.startNextWrite(now: context.now)
     {
-      let id = call(.txn(transaction(write, fence: active.fence)), &context)
+      let id = sendStoreCall(.txn(makeFencedTransaction(write, fence: active.fence)), &context)
       session.writes[id] = write
     }
   }
 
   /// Returns a transaction that fails if the heartbeat key or the written key has changed.
-  private func transaction(_ write: ReportQueue.Write, fence: Int64) -> TxnRequest {
+  private func makeFencedTransaction(_ write: StatusReportQueue.Write, fence: Int64) -> TxnRequest {
     let operation: RequestOp.Request =
       if let value = write.value {
         .put(PutRequest(key: write.key, value: value))
@@ -346,32 +346,32 @@ extension AgentCore {
   }
 
   private mutating func handleWriteResponse(
-    _ write: ReportQueue.Write, _ result: StoreResult, _ context: inout StepContext
+    _ write: StatusReportQueue.Write, _ result: StoreResult, _ context: inout StepContext
   ) {
     switch result {
     case .txn(let response) where response.succeeded:
       session.resetBackoff()
-      reports.writeSucceeded(write, revision: response.header?.revision ?? 0, now: context.now)
+      reports.handleWriteSuccess(write, revision: response.header?.revision ?? 0, now: context.now)
     case .txn(let response):
       guard let active = session.activeHeartbeat, response.responses.count == 2,
         case .range(let heartbeat)? = response.responses[0].response,
         case .range(let found)? = response.responses[1].response,
         heartbeat.kvs.first?.modRevision == active.fence
       else {
-        reports.writeFailed(write, retryAt: context.now)
+        reports.handleWriteFailure(write, retryAt: context.now)
         return handleLostHeartbeat(&context)
       }
-      reports.writeConflicted(write, current: found.kvs.first, now: context.now)
+      reports.handleWriteConflict(write, current: found.kvs.first, now: context.now)
     case .unknown:
       // The write may still arrive after later ones. The new session's fencing token makes the
       // store reject it.
-      reports.writeFailed(write, retryAt: context.now)
+      reports.handleWriteFailure(write, retryAt: context.now)
       endSession(
         "the store did not confirm a status update; starting a new session with the store", &context
       )
     case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      context.log("the store rejected a status update", [["cause", Self.cause(result)]])
-      reports.writeFailed(write, retryAt: context.now + Self.rejectedWriteDelay)
+      context.log("the store rejected a status update", [["cause", Self.failureDescription(result)]])
+      reports.handleWriteFailure(write, retryAt: context.now + Self.rejectedWriteDelay)
     }
   }
 }

@@ -6,7 +6,7 @@ import Objects
 /// Watches each ConfigMap and Secret for as long as a pod on the node reads it.
 extension AgentCore {
   /// Starts and cancels watches to match the ConfigMaps and Secrets that the pod needs.
-  mutating func watchSources(of uid: String, _ context: inout StepContext) {
+  mutating func updateSourceWatches(of uid: String, _ context: inout StepContext) {
     let (needed, current) = (pods[uid]?.watchedSources ?? [], sourcesByPod[uid] ?? [])
     guard needed != current else { return }
     sourcesByPod[uid] = needed.isEmpty ? nil : needed
@@ -23,12 +23,12 @@ extension AgentCore {
         let revision = min(pods[uid]?.storedSpec?.revision ?? 0, session.informer?.revision ?? 0)
         sources[key]?.readers[uid] = revision
         sources[key]?.informer.requireRevision(revision)
-        handleInformer(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+        performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       } else {
         // A read that starts now is newer than every pod. The response to an earlier read is
         // dropped.
-        sources[key, default: SourceWatch(key)].readers[uid] = 0
-        handleInformer(sources[key]?.informer.startListing(), with: key, &context)
+        sources[key, default: ConfigSourceWatch(key)].readers[uid] = 0
+        performSourceInformerAction(sources[key]?.informer.startListing(), with: key, &context)
       }
     }
     _ = deliverSources(to: uid, at: context.moment)
@@ -38,44 +38,44 @@ extension AgentCore {
     _ id: StoreCallID, _ result: StoreResult, _ context: inout StepContext
   ) {
     guard let key = sources.first(where: { $0.value.pendingList == id })?.key else { return }
-    handleInformer(
+    performSourceInformerAction(
       sources[key]?.informer.handle(result, now: context.now, random: &random), with: key, &context)
   }
 
   mutating func handleSourceDelivery(
-    _ id: StoreWatchID, _ delivery: StoreDelivery, _ context: inout StepContext
+    _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard let key = sources.first(where: { $0.value.informer.watch == id })?.key else { return }
-    handleInformer(
+    performSourceInformerAction(
       sources[key]?.informer.handle(delivery, now: context.now, random: &random), with: key,
       &context)
-    handleInformer(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+    performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
   }
 
-  mutating func sourcesTick(_ context: inout StepContext) {
+  mutating func runSourceInformerTimers(_ context: inout StepContext) {
     for key in sources.filter({ $0.value.informer.nextDue != nil }).keys.inStoreOrder {
-      handleInformer(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+      performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
     }
   }
 
   /// Performs the requests of a source's informer, and passes on its results.
-  private mutating func handleInformer(
+  private mutating func performSourceInformerAction(
     _ next: Informer.Action?, with key: ObjectKey, _ context: inout StepContext
   ) {
     switch next {
     case .list(let request):
-      let id = call(.range(request), &context)
+      let id = sendStoreCall(.range(request), &context)
       sources[key]?.pendingList = id
     case .listed(let found):
-      sources[key]?.update(found.first?.value)
-      let watch = session.nextWatch()
+      sources[key]?.updateContents(found.first?.value)
+      let watch = session.nextWatchID()
       if let request = sources[key]?.informer.startWatch(watch) {
         context.effects.append(.store(.watch(watch, request)))
       }
-      handleInformer(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+      performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       notifyReaders(of: key, isChanged: true, &context)
     case .changed(let changes):
-      if let last = changes.last { sources[key]?.update(last.value?.value) }
+      if let last = changes.last { sources[key]?.updateContents(last.value?.value) }
       notifyReaders(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
@@ -95,15 +95,15 @@ extension AgentCore {
   ) {
     let readers = sources[key]?.readers.keys.filter { isChanged || pods[$0]?.sources == nil } ?? []
     for uid in readers.sorted() where deliverSources(to: uid, at: context.moment) {
-      plan(uid, &context)
+      planPod(uid, &context)
     }
   }
 
   /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they have
   /// changed.
-  private mutating func deliverSources(to uid: String, at moment: Moment) -> Bool {
+  private mutating func deliverSources(to uid: String, at moment: ClockReading) -> Bool {
     guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedSources else { return false }
-    var contents = SourceContents()
+    var contents = ConfigSourceContents()
     for key in keys {
       guard let source = sources[key], source.isCurrent(for: uid) else { return false }
       contents.files[key] = source.files

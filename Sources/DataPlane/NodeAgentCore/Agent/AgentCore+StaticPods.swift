@@ -22,7 +22,7 @@ extension AgentCore {
   /// the same ports and files.
   mutating func startStaticPods(_ context: inout StepContext) {
     for pod in staticPods where pods[pod.uid] == nil {
-      guard !pods.keys.contains(where: { StaticPod.haveSameName($0, pod.uid) }) else { continue }
+      guard !pods.keys.contains(where: { StaticPod.haveSamePodName($0, pod.uid) }) else { continue }
       updatePod(pod.uid, revision: 0, value: pod.value, &context)
     }
   }

@@ -9,7 +9,7 @@ extension AgentCore {
   mutating func handleVolumeList(_ found: [KeyValue], _ context: inout StepContext) {
     var missing = volumes.names
     for entry in found {
-      guard let name = keys.volume(forKey: entry.key) else { continue }
+      guard let name = keys.volumeName(forKey: entry.key) else { continue }
       missing.remove(name)
       updateVolume(name, entry, &context)
     }
@@ -22,23 +22,23 @@ extension AgentCore {
       if let operation = Self.parseOperation(in: entry.value) {
         volumes.set(operation, for: name, revision: entry.modRevision, now: context.now)
         guard case .use = operation else { return }
-        for uid in users(ofAttachment: name) { plan(uid, &context) }
+        for uid in consumerPodUIDs(ofAttachment: name) { planPod(uid, &context) }
         return
       }
       context.log("failed to parse the desired state of a volume", [["volume", name]])
     }
     volumes.remove(name, now: context.now)
-    reports.set(nil, at: keys.actualVolume(name), by: context.now)
+    reports.setDesiredValue(nil, at: keys.actualVolumeKey(name), by: context.now)
   }
 
-  private func users(ofAttachment name: String) -> [String] {
+  private func consumerPodUIDs(ofAttachment name: String) -> [String] {
     podUIDs.filter { uid in
       pods[uid]?.prerequisites.mounts.values.contains { $0.request.csi?.attachment == name } == true
     }
   }
 
   mutating func startVolumeOperations(_ context: inout StepContext) {
-    for (name, operation) in volumes.startDue(now: context.now) {
+    for (name, operation) in volumes.startDueOperations(now: context.now) {
       // A mount that has been requested could stage the volume again after its release.
       if operation == .release, pods.values.contains(where: { $0.prerequisites.isMounting(name) }) {
         handle(.awaitsRestart, ofVolume: name, &context)
@@ -63,17 +63,17 @@ extension AgentCore {
         guard paths?.contains(where: { $0.contains(bytes: "/volumes/\(name)/") }) == true else {
           continue
         }
-        context.effects.append(.recordEvent(warning.event(of: pod)))
+        context.effects.append(.recordEvent(warning.eventRecord(of: pod)))
       }
     }
     if case .ready = outcome, volumes.usable[name]?.expandedBytes != nil {
-      for uid in users(ofAttachment: name) {
-        pods[uid]?.prerequisites.measureMountsAgain()
-        plan(uid, &context)
+      for uid in consumerPodUIDs(ofAttachment: name) {
+        pods[uid]?.prerequisites.refreshMountUsage()
+        planPod(uid, &context)
       }
     }
-    guard let revision = volumes.finish(name, with: outcome, now: context.now) else { return }
-    let report = JSONValue.object(outcome.report(forRevision: revision))
-    reports.set(Bytes(report.text()), at: keys.actualVolume(name), by: context.now)
+    guard let revision = volumes.finishOperation(name, with: outcome, now: context.now) else { return }
+    let report = JSONValue.object(outcome.makeReport(forRevision: revision))
+    reports.setDesiredValue(Bytes(report.text()), at: keys.actualVolumeKey(name), by: context.now)
   }
 }

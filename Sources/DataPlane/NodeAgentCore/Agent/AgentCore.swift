@@ -72,7 +72,7 @@ public struct AgentCore: Core, Sendable {
       available: [PressureSignal: AvailableResource])
     /// The active shutdown request, if any. The first of these events precedes `start`, in the same
     /// step.
-    case shutdown(NodeShutdown?)
+    case shutdown(NodeShutdownRequest?)
     /// All pods that the host's manifests currently define, with unique names. It follows `start`.
     case staticPods([StaticPod])
     case tick
@@ -94,8 +94,8 @@ public struct AgentCore: Core, Sendable {
     /// Publish to other processes whether the agent has a session with the store.
     case sessionChanged(Bool)
     /// Report the progress of a shutdown to its requester.
-    case shutdownProgress(NodeShutdown, NodeShutdown.Progress)
-    case scanUsage(UsageScan)
+    case shutdownProgress(NodeShutdownRequest, NodeShutdownRequest.Progress)
+    case scanUsage(UsageScanRequest)
     /// Deliver a `tick` no later than this time. Each step requests it again.
     case wake(at: Instant)
     case log(LogMessage)
@@ -116,7 +116,7 @@ public struct AgentCore: Core, Sendable {
   }
 
   /// Whether this agent process has read the desired state from the store yet.
-  enum InitialSync: Equatable {
+  enum InitialSyncState: Equatable {
     case pending(until: Instant)
     /// The store has not responded in time. Pods that a reboot stopped restart from the on-disk
     /// state.
@@ -125,7 +125,7 @@ public struct AgentCore: Core, Sendable {
   }
 
   struct StepContext {
-    let moment: Moment
+    let moment: ClockReading
     var now: Instant { moment.instant }
     var effects: [Effect] = []
 
@@ -135,7 +135,7 @@ public struct AgentCore: Core, Sendable {
   }
 
   let configuration: Configuration
-  let keys: NodeKeys
+  let keys: NodeStoreKeys
   let planner: PodPlanner
   var pods: [String: AgentPod] = [:]
   /// When to plan each pod again or retry a failed write, unless an event comes first.
@@ -149,22 +149,22 @@ public struct AgentCore: Core, Sendable {
   var usageScans: [PressureSignal: UsageScanState] = [:]
   @IndirectOptional var shutdown: ShutdownState?
   var staticPods: [StaticPod] = []
-  var sources: [ObjectKey: SourceWatch] = [:]
+  var sources: [ObjectKey: ConfigSourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   /// The Service watches, by namespace.
   var services: [String: ServiceWatch] = [:]
-  var startQueue: StartQueue
-  var volumes = DesiredVolumes()
-  var reports = ReportQueue()
-  var session = AgentSession()
-  var initialSync: InitialSync?
+  var startQueue: PodStartQueue
+  var volumes = DesiredVolumeOperations()
+  var reports = StatusReportQueue()
+  var session = AgentStoreSession()
+  var initialSync: InitialSyncState?
   var random: PRNG
   private var isStopped = false
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    keys = NodeKeys(node: configuration.node)
-    startQueue = StartQueue(slotsMax: configuration.startsMax)
+    keys = NodeStoreKeys(node: configuration.node)
+    startQueue = PodStartQueue(slotsMax: configuration.startsMax)
     pressureTracker = PressureTracker(configuration.eviction)
     random = PRNG(seed: configuration.entropy)
     planner = PodPlanner(backoff: configuration.backoff)
@@ -172,14 +172,14 @@ public struct AgentCore: Core, Sendable {
   }
 
   public mutating func step(
-    _ events: [Event], at moment: Moment, into effects: inout [Effect]
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     var context = StepContext(moment: moment)
     for event in events where !isStopped { handle(event, &context) }
     if !isStopped {
       advanceShutdown(&context)
       startStaticPods(&context)
-      while let uid = startQueue.advance(now: context.now) { plan(uid, &context) }
+      while let uid = startQueue.startNextPod(now: context.now) { planPod(uid, &context) }
       startVolumeOperations(&context)
       writeReports(&context)
       scheduleTick(&context)
@@ -190,18 +190,18 @@ public struct AgentCore: Core, Sendable {
   private mutating func handle(_ event: Event, _ context: inout StepContext) {
     switch event {
     case .start(let recovered): start(recovered, &context)
-    case .store(.completed(let id, let result)): handleResponse(id, result, &context)
-    case .store(.delivered(let id, let delivery)): handleDelivery(id, delivery, &context)
+    case .store(.completed(let id, let result)): handleStoreResponse(id, result, &context)
+    case .store(.delivered(let id, let delivery)): handleWatchDelivery(id, delivery, &context)
     case .runtime(let event): handle(event, &context)
     case .prerequisite(let uid, let event): handle(event, of: uid, &context)
     case .volume(let name, let outcome): handle(outcome, ofVolume: name, &context)
     case .nodeReport(let report): updateNodeReport(report, &context)
-    case .resourcesMeasured(let available): handleMeasurement(available, &context)
+    case .resourcesMeasured(let available): handleResourceMeasurement(available, &context)
     case .usageScanned(let signal, let usage, let available):
       handleUsageScan(signal, podUsage: usage, available: available, &context)
     case .shutdown(let request): handleShutdownRequest(request, &context)
     case .staticPods(let manifests): handle(staticPods: manifests, &context)
-    case .tick: tick(&context)
+    case .tick: runTimers(&context)
     case .stop: stop(&context)
     }
   }
@@ -217,7 +217,7 @@ public struct AgentCore: Core, Sendable {
     }
     // Plan only after all pods are added, so that running pods are counted before a pending one is
     // admitted.
-    for uid in podUIDs { plan(uid, &context) }
+    for uid in podUIDs { planPod(uid, &context) }
     initialSync = .pending(until: context.now + .seconds(configuration.leaseSeconds))
     session.lease = recovered.lease
     volumes.staged = recovered.stagedVolumes
@@ -232,21 +232,21 @@ public struct AgentCore: Core, Sendable {
 
   // MARK: - Time
 
-  private mutating func tick(_ context: inout StepContext) {
+  private mutating func runTimers(_ context: inout StepContext) {
     let now = context.now
     if case .pending(let due) = initialSync, due <= now {
       initialSync = .overdue
-      for uid in podUIDs { plan(uid, &context) }
+      for uid in podUIDs { planPod(uid, &context) }
     }
     for uid in requeueTimes.filter({ $0.value <= now }).keys.sorted() {
       requeueTimes[uid] = nil
       if pods[uid]?.pendingSpec != nil { saveSpec(uid, &context) }
-      plan(uid, &context)
+      planPod(uid, &context)
     }
     for uid in nextProbeTimes.filter({ $0.value <= now }).keys.sorted() { runProbes(uid, &context) }
-    sessionTick(&context)
-    sourcesTick(&context)
-    servicesTick(&context)
+    runSessionTimers(&context)
+    runSourceInformerTimers(&context)
+    runServiceInformerTimers(&context)
   }
 
   private mutating func scheduleTick(_ context: inout StepContext) {

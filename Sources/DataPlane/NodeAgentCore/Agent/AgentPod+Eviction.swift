@@ -38,7 +38,7 @@ extension AgentPod {
   }
 
   /// Whether an eviction would terminate the pod, or terminate it sooner.
-  func isEvictable(for threshold: MetThreshold) -> Bool {
+  func isEvictable(for threshold: MetEvictionThreshold) -> Bool {
     desiredState != nil && !isTerminated && threshold.disruption.isStricter(than: disruption)
   }
 }

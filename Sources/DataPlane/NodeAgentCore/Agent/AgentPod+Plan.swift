@@ -28,8 +28,8 @@ extension AgentPod {
       node.isInitialSyncOverdue && sources == nil && observedState?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true
     if let setup = pod?.setup, needsSandbox, !node.isQueuedForStart {
-      prerequisites.mount(setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
-      prerequisites.advance(
+      prerequisites.mountVolumes(setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
+      prerequisites.advanceSetup(
         setup, sources: usableSources, desiredState: desiredState,
         decodingContext: node.decodingContext, &context)
     }
@@ -43,8 +43,8 @@ extension AgentPod {
       if let readySandbox = view.readySandbox {
         for template in setup.templates {
           guard let attempt = due[template.name] else { continue }
-          prerequisites.prepare(template, in: setup, attempt: attempt, &context)
-          view.preparedSpecs[template.name] = spec(
+          prerequisites.prepareDevicesAndEnvFiles(template, in: setup, attempt: attempt, &context)
+          view.preparedSpecs[template.name] = containerSpec(
             of: template, in: setup, on: readySandbox, node, &context)
         }
       }
@@ -53,14 +53,14 @@ extension AgentPod {
     return effects
   }
 
-  private var usableSources: SourceContents? {
-    prerequisites.defersAPIAccess ? SourceContents() : sources
+  private var usableSources: ConfigSourceContents? {
+    prerequisites.defersAPIAccess ? ConfigSourceContents() : sources
   }
 
   /// Also pulls the images of containers that have never run, so that no pull waits for an init
   /// container.
   private mutating func fetchImages(
-    of setup: PodSetup, due: [String: Int], _ context: inout PrerequisiteContext
+    of setup: ContainerPodSetup, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
     guard let secrets = setup.pullSecrets(in: sources) else { return }
     for template in setup.templates
@@ -70,8 +70,8 @@ extension AgentPod {
     }
   }
 
-  private mutating func spec(
-    of template: ContainerTemplate, in setup: PodSetup, on readySandbox: PodPlanner.ReadySandbox,
+  private mutating func containerSpec(
+    of template: ContainerTemplate, in setup: ContainerPodSetup, on readySandbox: PodPlanner.ReadySandbox,
     _ node: NodeContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
@@ -85,6 +85,6 @@ extension AgentPod {
     var decodingContext = node.decodingContext
     decodingContext.sources = sources.variables
     decodingContext.addresses.assigned = readySandbox.addresses
-    return prerequisites.spec(of: template, in: setup, decodingContext: decodingContext, &context)
+    return prerequisites.containerSpec(of: template, in: setup, decodingContext: decodingContext, &context)
   }
 }

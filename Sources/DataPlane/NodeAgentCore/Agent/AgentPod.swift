@@ -15,7 +15,7 @@ struct AgentPod: Sendable {
   /// A newer pod object from the store that has not been saved to disk yet.
   var pendingSpec: StoredPodSpec?
   var isSavingSpec = false
-  private(set) var intent = PodPlanner.Intent.remove(graceSeconds: Pod.graceSecondsDefault)
+  private(set) var intent = PodPlanner.DesiredAction.remove(graceSeconds: Pod.graceSecondsDefault)
   /// The decoded pod, or nil if its spec is invalid.
   @IndirectOptional private(set) var pod: Pod?
   @Indirect private var summary = PodSpecSummary()
@@ -29,9 +29,9 @@ struct AgentPod: Sendable {
   private var runtime = RuntimeClass.process
   private var sourceKeys: Set<ObjectKey> = []
   /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
-  private(set) var sources: SourceContents? = SourceContents()
+  private(set) var sources: ConfigSourceContents? = ConfigSourceContents()
   /// When this agent process admitted the pod.
-  var admittedAt: Moment?
+  var admittedAt: ClockReading?
   @IndirectOptional var resizeRejection: WaitingReason?
   @Indirect var prerequisites = PodPrerequisites()
   @IndirectOptional private(set) var desiredState: DesiredPodState?
@@ -140,8 +140,8 @@ struct AgentPod: Sendable {
 
   // MARK: - Spec changes
 
-  mutating func specSaved(
-    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
+  mutating func handleSpecSaved(
+    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: ClockReading
   ) {
     let (isFirst, isFirstSpec) = (storedSpec == nil, !hasSpec)
     // Containers that were recovered without a spec have no probes yet.
@@ -155,7 +155,7 @@ struct AgentPod: Sendable {
     applySpec(stored.spec, for: decodingContext)
     updateGracePeriodStart(now: moment.instant)
     setObservedState(isFirst ? stored.observedState : observedState, at: moment)
-    if isFirstSpec { health.adopt(now: moment.instant) }
+    if isFirstSpec { health.adoptFromPreviousAgent(now: moment.instant) }
   }
 
   /// Sets the start of the grace period. Connection draining comes first, so it does not shorten
@@ -190,21 +190,21 @@ struct AgentPod: Sendable {
 
   /// Stops the containers without failing the pod, or allows them to start again if `settings` is
   /// nil.
-  mutating func suspend(_ settings: DisruptionSettings?, now: Instant) {
+  mutating func updateSuspension(_ settings: DisruptionSettings?, now: Instant) {
     suspension = settings
     updateGracePeriodStart(now: now)
   }
 
   /// Adopts a pod from the previous agent, which may have left any of its resources on the host.
   mutating func adopt(
-    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
+    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: ClockReading
   ) {
-    specSaved(stored, for: decodingContext, at: moment)
+    handleSpecSaved(stored, for: decodingContext, at: moment)
     prerequisites.host = HostPrerequisites(mayExist: startedRuntime != .process)
   }
 
   mutating func update(
-    sources: SourceContents, for decodingContext: PodDecodingContext, at moment: Moment
+    sources: ConfigSourceContents, for decodingContext: PodDecodingContext, at moment: ClockReading
   ) {
     self.sources = sources
     prerequisites.invalidate()
@@ -218,7 +218,7 @@ struct AgentPod: Sendable {
   ) {
     prerequisites.invalidate()
     do throws(PodError) {
-      let pod = try decode(storedSpec.value, for: decodingContext)
+      let pod = try decodePod(storedSpec.value, for: decodingContext)
       self.pod = pod
       intent =
         storedSpec.isKeyDeleted
@@ -232,7 +232,7 @@ struct AgentPod: Sendable {
     }
   }
 
-  private mutating func decode(_ bytes: Bytes, for decodingContext: PodDecodingContext)
+  private mutating func decodePod(_ bytes: Bytes, for decodingContext: PodDecodingContext)
     throws(PodError) -> Pod
   {
     summary = PodSpecSummary()
@@ -261,9 +261,9 @@ struct AgentPod: Sendable {
     var decodingContext = decodingContext
     decodingContext.runtime = runtime
     let references = PodReferences(of: object)
-    guard references.configMaps.count + references.secrets.count <= PodSources.countMax else {
+    guard references.configMaps.count + references.secrets.count <= PodConfigSources.countMax else {
       throw .invalid(
-        field: "spec", expected: "at most \(PodSources.countMax) ConfigMaps and Secrets")
+        field: "spec", expected: "at most \(PodConfigSources.countMax) ConfigMaps and Secrets")
     }
     if runtime == .process {
       // Only the host's administrator can write a static pod.
@@ -291,7 +291,7 @@ struct AgentPod: Sendable {
 
   private mutating func setRequiredSources(_ keys: [ObjectKey]) {
     if !sourceKeys.isSuperset(of: keys) { sources = nil }
-    if keys.isEmpty { sources = SourceContents() }
+    if keys.isEmpty { sources = ConfigSourceContents() }
     sourceKeys = Set(keys)
   }
 
@@ -306,13 +306,13 @@ struct AgentPod: Sendable {
     let waiting = (initContainers + spec.containers).filter {
       decodingContext.startedEnvironments[$0.name] == nil
     }
-    return PodSources.keys(
+    return PodConfigSources.environmentSourceKeys(
       of: .init { $0.containers = waiting }, in: pod.metadata.namespaceOrDefault)
   }
 
   // MARK: - Runtime events
 
-  mutating func desiredStateSaved(_ desiredState: DesiredPodState) {
+  mutating func handleDesiredStateSaved(_ desiredState: DesiredPodState) {
     for container in desiredState.containers where container.stop != nil && runtime == .containers {
       guard self.desiredState?[container.spec.name]?.stop == nil else { continue }
       if let event = health.event(onStopOf: container.spec.name) { pendingEvents.append(event) }
@@ -329,7 +329,7 @@ struct AgentPod: Sendable {
   /// Stores the supervisor's observed state, and records when each exit was first seen.
   mutating func observe(
     _ observedState: ObservedPodState?, isSupervisorLockHeld: Bool, backoff: RestartBackoff,
-    at moment: Moment
+    at moment: ClockReading
   ) {
     self.isSupervisorLockHeld = isSupervisorLockHeld
     if observedState != self.observedState { supervisorError = nil }
@@ -354,7 +354,7 @@ struct AgentPod: Sendable {
     guard case .exited(let exit) = container.state, lastExitedAttempts[name] != exit.attempt,
       runtime == .containers, shouldRun, let pod, let container = desiredState?[name],
       container.shouldRestart(after: exit, by: pod.restartRules(of: name)),
-      backoff.delay(restarts: container.consecutiveRestarts(before: exit, backoff)) > .zero
+      backoff.restartDelay(restarts: container.consecutiveRestarts(before: exit, backoff)) > .zero
     else { return nil }
     let podDescription = "\(pod.name)_\(pod.namespace)(\(uid))"
     return .warning(
@@ -364,7 +364,7 @@ struct AgentPod: Sendable {
 
   /// Stores the observed state, and returns the names of the newly running containers.
   @discardableResult
-  private mutating func setObservedState(_ observedState: ObservedPodState?, at moment: Moment)
+  private mutating func setObservedState(_ observedState: ObservedPodState?, at moment: ClockReading)
     -> [String]
   {
     self.observedState = observedState
@@ -395,34 +395,34 @@ struct AgentPod: Sendable {
   /// planned again.
   mutating func handle(_ outcome: ContainerCallResult, of call: ContainerCall, now: Instant) -> Bool
   {
-    let before = (health.results(of: pod), health.isSettling)
+    let before = (health.probeResults(of: pod), health.isSettling)
     if let event = health.handleResult(call, outcome, now: now) { pendingEvents.append(event) }
-    return !pendingEvents.isEmpty || before != (health.results(of: pod), health.isSettling)
+    return !pendingEvents.isEmpty || before != (health.probeResults(of: pod), health.isSettling)
   }
 
-  mutating func supervisorStarted(now: Instant) {
+  mutating func handleSupervisorStart(now: Instant) {
     hasChildSupervisor = true
-    supervisorBackoff.started(now: now)
+    supervisorBackoff.recordStart(now: now)
   }
 
   /// Clears a supervisor's error once its successor is running stably. Returns when to check again.
-  mutating func checkSupervisor(now: Instant) -> Instant? {
+  mutating func clearSupervisorErrorIfStable(now: Instant) -> Instant? {
     guard supervisorError != nil, let due = supervisorBackoff.stableAt else { return nil }
     if due > now { return due }
     supervisorError = nil
     return nil
   }
 
-  mutating func supervisorExited(_ exit: SupervisorExit, now: Instant) {
+  mutating func handleSupervisorExit(_ exit: SupervisorExit, now: Instant) {
     hasChildSupervisor = false
-    supervisorBackoff.exited(exit, now: now)
+    supervisorBackoff.recordExit(exit, now: now)
     if case .failed(let cause) = exit { supervisorError = cause } else { supervisorError = nil }
   }
 
   // MARK: - Planning
 
-  var view: PodPlanner.View {
-    var view = PodPlanner.View(
+  var view: PodPlanner.PlanInput {
+    var view = PodPlanner.PlanInput(
       intent: intent, desiredState: desiredState, observedState: observedState,
       isSupervised: isSupervisorLockHeld || hasChildSupervisor,
       exitObservedTimes: exitObservedTimes)
@@ -433,7 +433,7 @@ struct AgentPod: Sendable {
       ?? prerequisites.host.storageViolation.map { PodFailure(reason: "Evicted", message: $0) }
     view.suspension = suspension
     view.sidecars = pod?.sidecars ?? []
-    view.health = health.results(of: pod)
+    view.health = health.probeResults(of: pod)
     // Without a supervisor, exits go unnoticed and the containers block on their output.
     if supervisorError != nil { view.health.ready = [] }
     view.runtime = runtime
@@ -459,9 +459,9 @@ struct AgentPod: Sendable {
     return view
   }
 
-  func probeTarget(host: String) -> PodHealth.Target? {
+  func probeTarget(host: String) -> PodHealth.ProbedPod? {
     pod.map {
-      PodHealth.Target(
+      PodHealth.ProbedPod(
         pod: $0, desiredState: desiredState, address: desiredState?.addresses.first ?? host,
         isTerminating: gracePeriodStart != nil || desiredState?.failure != nil)
     }
@@ -470,7 +470,7 @@ struct AgentPod: Sendable {
   // MARK: - Reporting
 
   /// Returns the pod's status report. `host` contains the node's addresses.
-  func report(backoff: RestartBackoff, host: [String]) -> PodReport {
+  func makeStatusReport(backoff: RestartBackoff, host: [String]) -> PodReport {
     var view = view
     // Until it is removed, a pod whose key was deleted is reported as terminating.
     if case .remove = intent, let pod { view.intent = .stop(pod) }

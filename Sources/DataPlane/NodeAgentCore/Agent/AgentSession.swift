@@ -8,15 +8,15 @@ import Informers
 ///     disconnected --> checkingLease --> creating --> established --> (renewals)
 ///          ^   \-----> grantingLease ----/   |             |
 ///          \-------- held by another agent --/-- key lost -/
-struct AgentSession: Sendable {
+struct AgentStoreSession: Sendable {
   var lease: Int64?
-  var heartbeat = Heartbeat.disconnected(until: nil)
+  var heartbeat = HeartbeatState.disconnected(until: nil)
   /// Watches the desired state; nil without a heartbeat.
   var informer: Informer?
   /// The informer's list request in progress.
   var pendingList: StoreCallID?
   /// The report writes in progress, by call ID.
-  var writes: [StoreCallID: ReportQueue.Write] = [:]
+  var writes: [StoreCallID: StatusReportQueue.Write] = [:]
   /// The session state that was last published to other processes.
   var isConnected = false
   private var consecutiveFailures = 0
@@ -25,7 +25,7 @@ struct AgentSession: Sendable {
 
   static let backoff = Backoff(first: .milliseconds(500), longest: .seconds(5))
 
-  enum Heartbeat: Equatable, Sendable {
+  enum HeartbeatState: Equatable, Sendable {
     /// There is no session. The next attempt starts at `until`, or with the agent if that is nil.
     case disconnected(until: Instant?)
     case checkingLease(StoreCallID, lease: Int64)
@@ -42,10 +42,10 @@ struct AgentSession: Sendable {
   struct ActiveHeartbeat: Equatable, Sendable {
     let lease: Int64
     let fence: Int64
-    var renewal: Renewal
+    var renewal: RenewalState
   }
 
-  enum Renewal: Equatable, Sendable {
+  enum RenewalState: Equatable, Sendable {
     case due(Instant)
     case inFlight(StoreCallID)
   }
@@ -69,12 +69,12 @@ struct AgentSession: Sendable {
     return times
   }
 
-  mutating func nextCall() -> StoreCallID {
+  mutating func nextCallID() -> StoreCallID {
     lastCall += 1
     return StoreCallID(lastCall)
   }
 
-  mutating func nextWatch() -> StoreWatchID {
+  mutating func nextWatchID() -> StoreWatchID {
     lastWatch += 1
     return StoreWatchID(lastWatch)
   }
@@ -82,7 +82,7 @@ struct AgentSession: Sendable {
   mutating func resetBackoff() { consecutiveFailures = 0 }
 
   /// Counts a failure, and returns the delay before the next attempt.
-  mutating func nextBackoff(_ random: inout PRNG) -> Duration {
+  mutating func nextRetryDelay(_ random: inout PRNG) -> Duration {
     consecutiveFailures += 1
     return Self.backoff.delay(afterFailures: consecutiveFailures, random: &random)
   }

@@ -21,37 +21,37 @@ struct PodAdmission {
   }
 
   /// Counts a pod that is already on the node. `allocated` overrides its requests.
-  mutating func add(_ pod: PodRequirements, allocated: ResourceAmounts? = nil) {
+  mutating func addAdmittedPod(_ pod: PodRequirements, allocated: ResourceAmounts? = nil) {
     podCount += 1
     used.add(allocated ?? pod.requests)
     ports += pod.hostPorts
   }
 
-  func failure(of pod: AgentPod) -> PodFailure? {
+  func admissionFailure(of pod: AgentPod) -> PodFailure? {
     guard pod.runsOnLinux else {
       return PodFailure(
         reason: "PodOSNotSupported",
         message: "Failed to admit pod as the OS field doesn't match node OS")
     }
-    return failure(of: pod.requirements, nodeLabels: pod.nodeLabels)
+    return admissionFailure(of: pod.requirements, nodeLabels: pod.nodeLabels)
   }
 
   /// `nodeLabels` is nil if the labels are unknown.
-  func failure(of pod: PodRequirements, nodeLabels: [String: String]?) -> PodFailure? {
+  func admissionFailure(of pod: PodRequirements, nodeLabels: [String: String]?) -> PodFailure? {
     if let failure = resourceFailure(for: pod) { return failure }
     if let nodeLabels {
       let object = CoreV1.Node {
         ($0.metadata.name, $0.metadata.labels) = (node, StringMap(nodeLabels))
       }
       if !pod.selects(ObjectMeta(of: object.json)) {
-        return Self.predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
+        return Self.predicateFailure("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
       }
     }
     let hasPortConflict = pod.hostPorts.contains { port in
       ports.contains { $0.collides(with: port) }
     }
     guard hasPortConflict else { return nil }
-    return Self.predicate(
+    return Self.predicateFailure(
       "NodePorts", "node(s) didn't have free ports for the requested pod ports")
   }
 
@@ -64,7 +64,7 @@ struct PodAdmission {
       reason: fitsAlone ? "Deferred" : "Infeasible", message: resourceFailure.message)
   }
 
-  private static func predicate(_ name: String, _ text: String) -> PodFailure {
+  private static func predicateFailure(_ name: String, _ text: String) -> PodFailure {
     PodFailure(reason: name, message: "Predicate \(name) failed: \(text)")
   }
 
@@ -119,16 +119,16 @@ extension AgentCore {
   }
 
   /// Runs admission for a new pod or a resize. Returns the reason if a new pod is rejected.
-  mutating func admit(_ uid: String, _ context: inout StepContext) -> PodFailure? {
+  mutating func runAdmission(_ uid: String, _ context: inout StepContext) -> PodFailure? {
     guard let pod = pods[uid], case .run = pod.intent else { return nil }
     let rejection =
-      pod.needsResize ? admission(excluding: uid).rejection(ofResizeTo: pod.requirements) : nil
+      pod.needsResize ? makePodAdmission(excluding: uid).rejection(ofResizeTo: pod.requirements) : nil
     pods[uid]?.resizeRejection = rejection
-    if rejection != nil { requeue(uid, at: context.now + Self.retryDelay) }
+    if rejection != nil { requeuePod(uid, at: context.now + Self.retryDelay) }
     guard pod.admittedAt == nil else { return nil }
     if pod.desiredState == nil {
-      if shutdown?.request.preservesPods == false { return NodeShutdown.rejection }
-      if let failure = pod.evictionRank.rejection(
+      if shutdown?.request.preservesPods == false { return NodeShutdownRequest.rejection }
+      if let failure = pod.evictionRank.admissionFailure(
         under: pressureTracker.pressures, requirements: pod.requirements)
       {
         return failure
@@ -136,17 +136,17 @@ extension AgentCore {
       let forbidden = pod.pod?.setup.flatMap {
         configuration.network.admissionFailure(of: $0.sandbox)
       }
-      if let failure = forbidden ?? admission(excluding: uid).failure(of: pod) { return failure }
+      if let failure = forbidden ?? makePodAdmission(excluding: uid).admissionFailure(of: pod) { return failure }
       if pod.pod?.setup != nil { startQueue.add(uid, now: context.now) }
     }
     pods[uid]?.admittedAt = context.moment
     return nil
   }
 
-  func admission(excluding uid: String) -> PodAdmission {
+  func makePodAdmission(excluding uid: String) -> PodAdmission {
     var admission = PodAdmission(node: configuration.node, nodeInfo: nodeInfo)
     for (other, pod) in pods where other != uid && pod.holdsResources {
-      admission.add(pod.requirements, allocated: pod.allocated)
+      admission.addAdmittedPod(pod.requirements, allocated: pod.allocated)
     }
     return admission
   }

@@ -7,9 +7,9 @@ import Objects
 ///
 /// A node cannot read Node objects, so this watches the Node's record under `/network/`. A Node
 /// that is missing without an observed deletion, as after a restore, is registered again.
-public struct RegistrationTracker: Core, Sendable {
+public struct NodeRegistrationTracker: Core, Sendable {
   private let key: Bytes
-  private var feed: PrefixFeed
+  private var feed: PrefixWatcher
   public private(set) var state: State
 
   public enum State: Sendable {
@@ -31,11 +31,11 @@ public struct RegistrationTracker: Core, Sendable {
   /// `state` is the state from the agent's previous session with the store.
   public init(node: String, state: State, entropy: UInt64) {
     key = NetworkKey.node(node).bytes
-    feed = PrefixFeed(key, entropy: entropy)
+    feed = PrefixWatcher(key, entropy: entropy)
     self.state = state
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let before = state
     for event in events {
       switch event {

@@ -8,7 +8,7 @@ import JSON
 ///
 /// Each write compares the key's mod revision, so a delayed write with an unknown outcome can never
 /// replace a newer one.
-struct ReportQueue: Sendable {
+struct StatusReportQueue: Sendable {
   private var desired: [Bytes: DesiredValue] = [:]
   private var stored: [Bytes: StoredValue] = [:]
   /// When to write each key whose stored value is not known to be the desired one.
@@ -51,20 +51,20 @@ struct ReportQueue: Sendable {
   var isSynced: Bool { due.isEmpty && inFlight.isEmpty }
 
   /// Sets a key's desired value, or nil to delete it, to be written no later than `time`.
-  mutating func set(_ value: Bytes?, at key: Bytes, by time: Instant) {
+  mutating func setDesiredValue(_ value: Bytes?, at key: Bytes, by time: Instant) {
     desired[key] = value.map(DesiredValue.text)
-    schedule(key, by: time)
+    scheduleWrite(key, by: time)
   }
 
   /// Sets a pod report as a key's desired value, to be written no later than `time`.
-  mutating func set(_ report: PodReport, at key: Bytes, by time: Instant) {
+  mutating func setDesiredReport(_ report: PodReport, at key: Bytes, by time: Instant) {
     desired[key] = .pod(report)
-    schedule(key, by: time)
+    scheduleWrite(key, by: time)
   }
 
   /// Replaces the known stored values with the result of a list. Keys without a desired value will
   /// be deleted.
-  mutating func resync(_ values: [KeyValue], now: Instant) {
+  mutating func replaceStoredValues(_ values: [KeyValue], now: Instant) {
     var seen: [Bytes: StoredValue] = [:]
     for entry in values {
       seen[entry.key] = StoredValue(value: entry.value, modRevision: entry.modRevision)
@@ -72,7 +72,7 @@ struct ReportQueue: Sendable {
     // For a write in flight, the list may be older than the write's response will be.
     for key in inFlight { seen[key] = stored[key] }
     stored = seen
-    for key in Set(seen.keys).union(desired.keys).union(due.keys) { schedule(key, by: now) }
+    for key in Set(seen.keys).union(desired.keys).union(due.keys) { scheduleWrite(key, by: now) }
   }
 
   var nextDue: Instant? {
@@ -80,30 +80,30 @@ struct ReportQueue: Sendable {
   }
 
   /// Returns the next due write in key order, and marks it as in flight.
-  mutating func next(now: Instant) -> Write? {
+  mutating func startNextWrite(now: Instant) -> Write? {
     guard let key = due.filter({ $0.value <= now }).keys.min() else { return nil }
     due[key] = nil
     inFlight.insert(key)
-    return Write(key: key, value: text(key), modRevision: stored[key]?.modRevision ?? 0)
+    return Write(key: key, value: desiredValueBytes(key), modRevision: stored[key]?.modRevision ?? 0)
   }
 
-  mutating func writeSucceeded(_ write: Write, revision: Int64, now: Instant) {
+  mutating func handleWriteSuccess(_ write: Write, revision: Int64, now: Instant) {
     inFlight.remove(write.key)
     uncertain.remove(write.key)
     stored[write.key] = write.value.map { StoredValue(value: $0, modRevision: revision) }
-    schedule(write.key, by: now)
+    scheduleWrite(write.key, by: now)
   }
 
   /// Handles a write that failed because the key had another mod revision.
-  mutating func writeConflicted(_ write: Write, current: KeyValue?, now: Instant) {
+  mutating func handleWriteConflict(_ write: Write, current: KeyValue?, now: Instant) {
     inFlight.remove(write.key)
     uncertain.remove(write.key)
     stored[write.key] = current.map { StoredValue(value: $0.value, modRevision: $0.modRevision) }
-    schedule(write.key, by: now)
+    scheduleWrite(write.key, by: now)
   }
 
   /// Handles a write that may not have been applied, and retries it at `time`.
-  mutating func writeFailed(_ write: Write, retryAt time: Instant) {
+  mutating func handleWriteFailure(_ write: Write, retryAt time: Instant) {
     inFlight.remove(write.key)
     uncertain.insert(write.key)
     due[write.key] = time
@@ -117,7 +117,7 @@ struct ReportQueue: Sendable {
     inFlight = []
   }
 
-  private mutating func schedule(_ key: Bytes, by time: Instant) {
+  private mutating func scheduleWrite(_ key: Bytes, by time: Instant) {
     if inFlight.contains(key) { return }
     if !uncertain.contains(key), isUpToDate(key) {
       due[key] = nil
@@ -130,11 +130,11 @@ struct ReportQueue: Sendable {
   /// exists.
   private mutating func isUpToDate(_ key: Bytes) -> Bool {
     guard let value = stored[key]?.value else { return desired[key] == nil }
-    return text(key) == value
+    return desiredValueBytes(key) == value
   }
 
   /// Returns the key's desired value. A report is encoded once, and the result is cached.
-  private mutating func text(_ key: Bytes) -> Bytes? {
+  private mutating func desiredValueBytes(_ key: Bytes) -> Bytes? {
     let text = desired[key]?.text
     desired[key] = text.map(DesiredValue.text)
     return text

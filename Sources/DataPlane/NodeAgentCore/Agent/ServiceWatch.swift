@@ -26,26 +26,26 @@ struct ServiceWatch: Sendable {
   private var entries: [String: JSONValue] = [:]
 
   init(namespace: String) {
-    informer = Informer(ServiceLinks.prefix(of: namespace))
+    informer = Informer(ServiceLinks.keyPrefix(of: namespace))
   }
 
   mutating func replaceAll(with records: [KeyValue]) {
     entries = [:]
-    for record in records { update(record.key, to: record.value) }
+    for record in records { updateRecord(record.key, to: record.value) }
   }
 
   /// A record that cannot be decoded counts as absent.
-  mutating func update(_ key: Bytes, to value: Bytes?) {
+  mutating func updateRecord(_ key: Bytes, to value: Bytes?) {
     guard case .service(let service)? = NetworkKey(key) else { return }
     entries[service.name] = nil
     guard let value,
       case .service(_, let record?)? = try? NetworkChange(key: .service(service), value: value)
     else { return }
-    entries[service.name] = ServiceLinks.entry(record)
+    entries[service.name] = ServiceLinks.linkEntry(record)
   }
 
   /// Removes the pods for which the copy is current, and returns them with their Services listed.
-  mutating func removeExpanded() -> [(uid: String, file: StoredPodSpec)] {
+  mutating func takeExpandedPods() -> [(uid: String, file: StoredPodSpec)] {
     guard informer.isListed else { return [] }
     let ready = waiting.filter { $0.value.requiredRevision <= informer.revision }.sorted {
       $0.key < $1.key
@@ -53,7 +53,7 @@ struct ServiceWatch: Sendable {
     return ready.map { uid, pod in
       waiting[uid] = nil
       var json = pod.json
-      json.edit(ServiceLinks.member) { links in
+      json.editMember(ServiceLinks.member) { links in
         links[ServiceLinks.wildcard] = nil
         for name in entries.keys.sorted() { links[name] = entries[name] }
       }

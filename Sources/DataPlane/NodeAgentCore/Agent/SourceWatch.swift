@@ -5,7 +5,7 @@ import JSON
 import Objects
 
 /// The data of one pod's ConfigMaps and Secrets. Objects that do not exist are omitted.
-struct SourceContents: Equatable, Sendable {
+struct ConfigSourceContents: Equatable, Sendable {
   var files: [ObjectKey: [String: Bytes]] = [:]
   /// The same data without a ConfigMap's `binaryData`.
   var variables: [ObjectKey: [String: Bytes]] = [:]
@@ -13,7 +13,7 @@ struct SourceContents: Equatable, Sendable {
 
 /// The node's copy of one ConfigMap or Secret, shared by all pods that read it. Each object has its
 /// own watch, because a node may read only the exact keys that it was granted.
-struct SourceWatch: Sendable {
+struct ConfigSourceWatch: Sendable {
   var informer: Informer
   /// The informer's list request in progress.
   var pendingList: StoreCallID?
@@ -34,20 +34,20 @@ struct SourceWatch: Sendable {
   }
 
   /// Updates the copy from the object's JSON, which is nil if the object was deleted.
-  mutating func update(_ text: Bytes?) {
+  mutating func updateContents(_ text: Bytes?) {
     guard let text else { return (files, variables) = (nil, nil) }
     do throws(JSONError) {
       // A Secret has the same fields.
       let object = CoreV1.ConfigMap(value: try JSONValue(parsing: text))
-      variables = Self.entries(object.data, areEncoded: isSecret)
-      files = variables?.merging(Self.entries(object.binaryData, areEncoded: true)) { $1 }
+      variables = Self.decodeEntries(object.data, areEncoded: isSecret)
+      files = variables?.merging(Self.decodeEntries(object.binaryData, areEncoded: true)) { $1 }
     } catch {
       // Only a write that bypasses the API can store invalid JSON. It counts as empty.
       (files, variables) = ([:], [:])
     }
   }
 
-  private static func entries(_ map: StringMap, areEncoded: Bool) -> [String: Bytes] {
+  private static func decodeEntries(_ map: StringMap, areEncoded: Bool) -> [String: Bytes] {
     map.json.members.reduce(into: [:]) { entries, member in
       let text = member.value.string ?? ""
       entries[member.name] = areEncoded ? Base64.decode(text) : Bytes(text)

@@ -4,7 +4,7 @@ import Base
 ///
 /// A start is CPU-bound. If all pods shared the CPUs, all would become ready as late as the last
 /// one. With a queue, half of them are ready in half that time.
-struct StartQueue: Sendable {
+struct PodStartQueue: Sendable {
   private let slotsMax: Int
   private var waiting: [String] = []
   /// The deadline of each pod that holds a slot.
@@ -36,7 +36,7 @@ struct StartQueue: Sendable {
   }
 
   /// Frees the expired slots, and returns the next pod if it gets a slot.
-  mutating func advance(now: Instant) -> String? {
+  mutating func startNextPod(now: Instant) -> String? {
     guard let next = waiting.first else { return nil }
     slots = slots.filter { $0.value > now }
     guard slots.count < slotsMax else { return nil }

@@ -18,10 +18,10 @@ public struct StaticPod: Hashable, Sendable {
 
   /// Parses a manifest in YAML or JSON. `digest` returns 16 hexadecimal digits of a hash.
   public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(ManifestError) {
-    let document = try Self.pod(in: manifest)
+    let document = try Self.parsePod(in: manifest)
     let pod = CoreV1.Pod(value: document)
     let (name, namespace) = ("\(pod.metadata.name)-\(node)", pod.metadata.namespaceOrDefault)
-    guard !pod.metadata.name.isEmpty, NodeKeys.isValidName(name)
+    guard !pod.metadata.name.isEmpty, NodeStoreKeys.isValidNodeName(name)
     else {
       throw ManifestError(message: "metadata.name: expected lowercase letters, digits and '-'")
     }
@@ -44,11 +44,11 @@ public struct StaticPod: Hashable, Sendable {
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
   /// Whether two UIDs belong to versions of the same pod.
-  public static func haveSameName(_ first: String, _ second: String) -> Bool {
+  public static func haveSamePodName(_ first: String, _ second: String) -> Bool {
     first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }
 
-  private static func pod(in manifest: Bytes) throws(ManifestError) -> JSONValue {
+  private static func parsePod(in manifest: Bytes) throws(ManifestError) -> JSONValue {
     let values: [JSONValue]
     do throws(YAMLError) {
       values = try YAMLDocument.documents(in: manifest).map(\.value).filter { !$0.isNull }
@@ -66,7 +66,7 @@ public struct StaticPod: Hashable, Sendable {
   {
     guard spec.volumes.flatMap(\.json.members).allSatisfy({ volumeKinds.contains($0.name) }),
       spec.serviceAccountName.isEmpty, spec.serviceAccount.isEmpty,
-      PodSources.allKeys(of: spec, in: namespace).isEmpty
+      PodConfigSources.allSourceKeys(of: spec, in: namespace).isEmpty
     else {
       throw ManifestError(
         message: "a static pod cannot use ConfigMaps, Secrets, PVCs or service accounts: provide "

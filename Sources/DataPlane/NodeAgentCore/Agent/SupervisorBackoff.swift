@@ -17,26 +17,26 @@ struct SupervisorBackoff: Equatable, Sendable {
   /// The time at which the running supervisor is known to have started successfully.
   var stableAt: Instant? { startedAt.map { $0 + .seconds(2) } }
 
-  mutating func started(now: Instant) {
+  mutating func recordStart(now: Instant) {
     startedAt = now
   }
 
-  mutating func exited(_ exit: SupervisorExit, now: Instant) {
+  mutating func recordExit(_ exit: SupervisorExit, now: Instant) {
     let isLong = startedAt.map { now - $0 >= Self.longRun } ?? false
     startedAt = nil
     if exit == .normal || exit == .killed && isLong { self = SupervisorBackoff() }
     switch exit {
     case .normal: break
-    case .failed: postpone(now: now)
+    case .failed: increaseBackoff(now: now)
     case .killed:
       // Restart immediately after the first kill, because the running containers' output needs a
       // reader.
-      if wasKilled { postpone(now: now) }
+      if wasKilled { increaseBackoff(now: now) }
       wasKilled = true
     }
   }
 
-  private mutating func postpone(now: Instant) {
+  private mutating func increaseBackoff(now: Instant) {
     failures = min(failures + 1, 10)
     let delay = Self.firstDelay * (1 << (failures - 1))
     notBefore = now + min(delay, Self.longestDelay)

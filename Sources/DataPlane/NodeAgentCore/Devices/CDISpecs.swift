@@ -7,10 +7,10 @@ public struct CDISpecs: Sendable {
   public static let directories = ["/etc/cdi", "/var/run/cdi"]
 
   /// The definitions by qualified name, such as `vendor.com/gpu=0`.
-  private var devices: [String: [Definition]] = [:]
+  private var devices: [String: [DeviceDefinition]] = [:]
   private var unreadable: [String] = []
 
-  private struct Definition {
+  private struct DeviceDefinition {
     let directory: String
     let file: String
     /// The edits that apply to all devices of the file.
@@ -21,7 +21,7 @@ public struct CDISpecs: Sendable {
   public init() {}
 
   /// Adds a file in JSON or YAML. Add the directories in their order.
-  public mutating func add(_ bytes: Bytes, file name: String, in directory: String) {
+  public mutating func addSpecFile(_ bytes: Bytes, file name: String, in directory: String) {
     let file = "\(directory)/\(name)"
     guard let spec = try? YAMLDocument.documents(in: bytes).first?.value,
       let kind = spec["kind"]?.string
@@ -29,7 +29,7 @@ public struct CDISpecs: Sendable {
     for device in spec["devices"]?.array ?? [] {
       // In YAML, a name such as 0 is a number unless it is quoted.
       guard let name = device["name"].map({ $0.string ?? $0.text() }) else { continue }
-      let definition = Definition(
+      let definition = DeviceDefinition(
         directory: directory, file: file, sharedEdits: spec["containerEdits"],
         deviceEdits: device["containerEdits"])
       let conflicts = devices["\(kind)=\(name)"]?.filter { $0.directory == directory } ?? []
@@ -37,7 +37,7 @@ public struct CDISpecs: Sendable {
     }
   }
 
-  public func edits(for names: [String]) throws(HostFailure) -> ContainerEdits {
+  public func containerEdits(for names: [String]) throws(HostFailure) -> ContainerEdits {
     var edits = ContainerEdits()
     var files: Set<String> = []
     for name in names {

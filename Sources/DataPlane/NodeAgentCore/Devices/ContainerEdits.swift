@@ -51,7 +51,7 @@ public struct ContainerEdits: Hashable, Sendable {
   init<Failure>(_ reader: JSONReader<Failure>) throws(Failure) {
     let known = ["env", "deviceNodes", "mounts", "hooks", "additionalGids"]
     if let other = reader.names.first(where: { !known.contains($0) && reader[$0].isPresent }) {
-      throw reader[other].expected("no value, because this edit is not supported")
+      throw reader[other].expectationError("no value, because this edit is not supported")
     }
     environment = try reader["env"].strings()
     for group in try reader["additionalGids"].list() { groups.append(try group.integer()) }
@@ -72,10 +72,10 @@ public struct ContainerEdits: Hashable, Sendable {
         ))
     }
     for entry in try reader["hooks"].list() {
-      let name = try entry["hookName"].read("one of " + Self.hookNames.joined(separator: ", ")) {
+      let name = try entry["hookName"].convertValue("one of " + Self.hookNames.joined(separator: ", ")) {
         $0.string.flatMap { Self.hookNames.contains($0) ? $0 : nil }
       }
-      let command = JSONValue.compactObject([
+      let command = JSONValue.objectOmittingNils([
         "path": .string(try entry["path"].string()), "args": .strings(try entry["args"].strings()),
         "env": .strings(try entry["env"].strings()), "timeout": entry.value["timeout"],
       ])
@@ -86,14 +86,14 @@ public struct ContainerEdits: Hashable, Sendable {
   /// Reads a device plugin's ContainerAllocateResponse, except for its CDI devices. `onHost`
   /// translates the plugin's paths.
   init(_ response: PluginMessage, onHost: (String) -> String) throws(HostFailure) {
-    environment = try response.map(1).sorted(by: <).map { "\($0)=\($1)" }
-    mounts = try response.messages(2).map {
+    environment = try response.stringMapField(1).sorted(by: <).map { "\($0)=\($1)" }
+    mounts = try response.repeatedMessageField(2).map {
       Mount(
-        source: onHost($0.string(2)), target: $0.string(1), type: "bind",
-        options: ["rbind", "rprivate", $0.flag(3) ? "ro" : "rw"])
+        source: onHost($0.stringField(2)), target: $0.stringField(1), type: "bind",
+        options: ["rbind", "rprivate", $0.boolField(3) ? "ro" : "rw"])
     }
-    deviceNodes = try response.messages(3).map {
-      DeviceNode(path: $0.string(1), hostPath: $0.string(2), permissions: $0.string(3))
+    deviceNodes = try response.repeatedMessageField(3).map {
+      DeviceNode(path: $0.stringField(1), hostPath: $0.stringField(2), permissions: $0.stringField(3))
     }
   }
 
@@ -115,7 +115,7 @@ public struct ContainerEdits: Hashable, Sendable {
 
   var json: JSONValue {
     let nodes = deviceNodes.map { node in
-      JSONValue.compactObject([
+      JSONValue.objectOmittingNils([
         "path": .string(node.path), "hostPath": .string(node.hostPath),
         "permissions": .string(node.permissions), "fileMode": node.mode.map { .integer($0) },
         "uid": node.user.map { .integer($0) }, "gid": node.group.map { .integer($0) },
@@ -150,7 +150,7 @@ public struct ContainerEdits: Hashable, Sendable {
 
   /// The entries for `mounts` in config.json, parents first.
   var runtimeMounts: [JSONValue] {
-    mounts.sorted { VolumePath.parts($0.target).count < VolumePath.parts($1.target).count }.map {
+    mounts.sorted { VolumePath.components($0.target).count < VolumePath.components($1.target).count }.map {
       [
         "destination": .string($0.target), "type": .string($0.type), "source": .string($0.source),
         "options": .strings($0.options),

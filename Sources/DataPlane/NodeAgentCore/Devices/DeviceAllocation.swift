@@ -8,7 +8,7 @@ public struct DeviceRequest: Hashable, Sendable {
   public let counts: [String: Int]
   /// The init containers that exit before this container starts. It can reuse their devices.
   let predecessors: Set<String>
-  public var claims: Result<[ClaimUse], HostFailure> = .success([])
+  public var claims: Result<[ContainerClaimUse], HostFailure> = .success([])
 }
 
 /// The devices of one resource that a container has. A pod's allocations are stored on the node
@@ -27,20 +27,20 @@ public struct DeviceAllocation: Hashable, Sendable {
 
   /// Returns the edits that the plugin has requested. `specs` is called only if they include CDI
   /// devices.
-  public func edits(
+  public func containerEdits(
     onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
   ) throws(HostFailure) -> ContainerEdits {
-    guard let containerResponse = try PluginMessage(decoding: response).messages(1).first else {
+    guard let containerResponse = try PluginMessage(decoding: response).repeatedMessageField(1).first else {
       throw HostFailure("the device plugin for \(resource) returned no allocation")
     }
     var edits = try ContainerEdits(containerResponse, onHost: onHost)
-    let annotated = try containerResponse.map(4).sorted(by: <).filter {
+    let annotated = try containerResponse.stringMapField(4).sorted(by: <).filter {
       $0.key.hasPrefix(bytes: "cdi.k8s.io/")
     }
     let names =
-      try containerResponse.messages(5).map { $0.string(1) }
+      try containerResponse.repeatedMessageField(5).map { $0.stringField(1) }
       + annotated.flatMap { $0.value.split(byte: ",").map(String.init) }
-    if !names.isEmpty { edits.append(try specs().edits(for: names)) }
+    if !names.isEmpty { edits.append(try specs().containerEdits(for: names)) }
     return edits
   }
 
@@ -58,20 +58,20 @@ public struct DeviceAllocation: Hashable, Sendable {
   }
 
   public static func decode(_ bytes: Bytes) throws(PodFileError) -> [DeviceAllocation] {
-    try StateFileReader(bytes, format: format)["allocations"].required().list().map {
+    try StateFileReader(bytes, format: format)["allocations"].requirePresent().list().map {
       entry throws(PodFileError) in
       DeviceAllocation(
         container: try entry["container"].string(), resource: try entry["resource"].string(),
-        ids: try entry["ids"].required().strings(), boot: try entry["boot"].string(),
+        ids: try entry["ids"].requirePresent().strings(), boot: try entry["boot"].string(),
         requiresPreStart: try entry["preStart"].bool(),
-        response: try entry["response"].read("Base64") { $0.string.flatMap { Base64.decode($0) } })
+        response: try entry["response"].convertValue("Base64") { $0.string.flatMap { Base64.decode($0) } })
     }
   }
 }
 
 extension DeviceAllocation {
   public init(
-    of ids: [String], for choice: DeviceChoice, by plugin: DevicePlugin, response: PluginMessage,
+    of ids: [String], for choice: DeviceCandidates, by plugin: DevicePlugin, response: PluginMessage,
     boot: String
   ) {
     self.init(

@@ -1,5 +1,5 @@
 /// The healthy devices of one resource from which a container's devices are chosen.
-public struct DeviceChoice: Equatable, Sendable {
+public struct DeviceCandidates: Equatable, Sendable {
   let container: String
   let resource: String
   let count: Int
@@ -33,7 +33,7 @@ public struct DeviceChoice: Equatable, Sendable {
   }
 
   /// Returns the devices to allocate. Preferred devices that are not free are ignored.
-  public func ids(preferring preferred: [String]) -> [String] {
+  public func chooseDeviceIDs(preferring preferred: [String]) -> [String] {
     var remaining = Set(free)
     let ordered = (preferred + free).filter { remaining.remove($0) != nil }
     return Array((required + ordered).prefix(count))

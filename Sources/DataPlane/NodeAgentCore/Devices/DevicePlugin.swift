@@ -15,32 +15,32 @@ public struct DevicePlugin: Sendable {
     method: "v1beta1.DevicePlugin/GetDevicePluginOptions", timeout: .seconds(10))
 
   /// Reads a RegisterRequest. The endpoint is the name of a socket beside the node's own.
-  public static func registration(_ request: PluginMessage) throws(HostFailure) -> (
+  public static func parseRegistration(_ request: PluginMessage) throws(HostFailure) -> (
     resource: String, endpoint: String
   ) {
-    guard request.string(1) == version else {
-      throw HostFailure("the API version \"\(request.string(1))\" is not supported; use \(version)")
+    guard request.stringField(1) == version else {
+      throw HostFailure("the API version \"\(request.stringField(1))\" is not supported; use \(version)")
     }
-    guard let endpoint = VolumePath.relative(request.string(2)), !endpoint.isEmpty else {
-      throw HostFailure("the endpoint \"\(request.string(2))\" is not a relative path")
+    guard let endpoint = VolumePath.normalizedRelativePath(request.stringField(2)), !endpoint.isEmpty else {
+      throw HostFailure("the endpoint \"\(request.stringField(2))\" is not a relative path")
     }
-    return (request.string(3), endpoint)
+    return (request.stringField(3), endpoint)
   }
 
   /// `options` is the response to `optionsCall`.
   public init(socket: String, options: PluginMessage) {
-    (self.socket, requiresPreStart, hasPreference) = (socket, options.flag(1), options.flag(2))
+    (self.socket, requiresPreStart, hasPreference) = (socket, options.boolField(1), options.boolField(2))
   }
 
   /// Replaces the devices with those of a ListAndWatchResponse.
-  public mutating func update(_ response: PluginMessage) throws(HostFailure) {
-    devices = try response.messages(1).reduce(into: [:]) {
-      $0[$1.string(1)] = $1.string(2) == "Healthy"
+  public mutating func updateDevices(_ response: PluginMessage) throws(HostFailure) {
+    devices = try response.repeatedMessageField(1).reduce(into: [:]) {
+      $0[$1.stringField(1)] = $1.stringField(2) == "Healthy"
     }
   }
 
   /// Returns the call that queries the plugin's preferred devices, or nil if it has no preference.
-  public func preferenceCall(for choice: DeviceChoice) -> PluginCall? {
+  public func preferredAllocationCall(for choice: DeviceCandidates) -> PluginCall? {
     guard hasPreference, choice.required.count < choice.count else { return nil }
     let request = PluginMessage([
       1: .strings(choice.required + choice.free), 2: .strings(choice.required),
@@ -52,8 +52,8 @@ public struct DevicePlugin: Sendable {
   }
 
   /// Reads the response to `preferenceCall`.
-  public static func preferredIDs(_ response: PluginMessage) throws(HostFailure) -> [String] {
-    try response.message(1).strings(1)
+  public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostFailure) -> [String] {
+    try response.messageField(1).repeatedStringField(1)
   }
 
   public func allocateCall(_ ids: [String]) -> PluginCall {

@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// An allocated ResourceClaim of a pod.
-public struct PodClaim: Hashable, Sendable {
+public struct PodResourceClaimAllocation: Hashable, Sendable {
   public let namespace: String
   public let name: String
   public let uid: String
@@ -32,7 +32,7 @@ public struct PodClaim: Hashable, Sendable {
   public var drivers: Set<String> { Set(devices.map(\.driver)) }
 
   /// Returns the name of a device that both claims have, although neither may share it.
-  public func conflict(with other: PodClaim) -> String? {
+  public func conflictingDeviceName(with other: PodResourceClaimAllocation) -> String? {
     guard uid != other.uid else { return nil }
     return devices.first { !$0.isShared && other.devices.contains($0) }.map {
       "\($0.driver)/\($0.pool)/\($0.name)"
@@ -40,7 +40,7 @@ public struct PodClaim: Hashable, Sendable {
   }
 
   /// Returns the record of the claims that a pod may have prepared.
-  public static func encode(_ claims: [PodClaim]) -> Bytes {
+  public static func encode(_ claims: [PodResourceClaimAllocation]) -> Bytes {
     let entries = claims.map { claim -> JSONValue in
       let devices = claim.devices.map { device -> JSONValue in
         [
@@ -57,24 +57,24 @@ public struct PodClaim: Hashable, Sendable {
     return Bytes(file.text() + "\n")
   }
 
-  public static func decode(_ bytes: Bytes) throws(PodFileError) -> [PodClaim] {
-    try StateFileReader(bytes, format: format)["claims"].required().list().map {
+  public static func decode(_ bytes: Bytes) throws(PodFileError) -> [PodResourceClaimAllocation] {
+    try StateFileReader(bytes, format: format)["claims"].requirePresent().list().map {
       entry throws(PodFileError) in
-      PodClaim(entry.value, in: try entry["namespace"].string())
+      PodResourceClaimAllocation(entry.value, in: try entry["namespace"].string())
     }
   }
 }
 
 /// A claim of a pod, and the part of it that one container gets.
-public struct ClaimUse: Hashable, Sendable {
-  public let claim: PodClaim
+public struct ContainerClaimUse: Hashable, Sendable {
+  public let claim: PodResourceClaimAllocation
   /// The names of the container's requests. An empty name stands for all of them.
   let requests: Set<String>
 
   /// Returns the uses of all of the pod's claims, because each is prepared before any container
   /// starts.
-  static func all(of container: CoreV1.Container, in pod: CoreV1.Pod) throws(HostFailure)
-    -> [ClaimUse]
+  static func claimUses(of container: CoreV1.Container, in pod: CoreV1.Pod) throws(HostFailure)
+    -> [ContainerClaimUse]
   {
     let named = Dictionary(grouping: container.resources.claims, by: \.name)
     return try pod.spec.resourceClaims.map { entry throws(HostFailure) in
@@ -83,8 +83,8 @@ public struct ClaimUse: Hashable, Sendable {
         throw HostFailure(
           json?["problem"]?.string ?? "waiting for the ResourceClaim of \"\(entry.name)\"")
       }
-      return ClaimUse(
-        claim: PodClaim(json, in: pod.metadata.namespaceOrDefault),
+      return ContainerClaimUse(
+        claim: PodResourceClaimAllocation(json, in: pod.metadata.namespaceOrDefault),
         requests: Set((named[entry.name] ?? []).map(\.request)))
     }
   }

@@ -54,7 +54,7 @@ extension PodHistory {
     add(
       DeletedPod.Event(
         isWarning: event.isWarning, reason: event.reason,
-        message: EventSeries.truncated(event.message), lastSeen: time))
+        message: EventSeries.truncatedMessage(event.message), lastSeen: time))
   }
 
   /// Updates the peak usage from exited attempts, which sampling may have missed.
@@ -62,7 +62,7 @@ extension PodHistory {
     for container in observedState.containers {
       for exit in container.exits {
         guard let used = exit.resourceUsage else { continue }
-        add(used.usage(overMilliseconds: exit.ranMilliseconds), of: container.name)
+        add(used.meanCPUAndPeakMemory(overMilliseconds: exit.ranMilliseconds), of: container.name)
       }
     }
   }

@@ -9,7 +9,7 @@ public struct HollowHost: Sendable {
     /// The maximum random delay of a response. With 0, responses are immediate.
     public var delayMillisecondsMax = 0
     /// The fraction of commands that fail. A failed command may still have taken effect.
-    public var failures = Ratio.never
+    public var failures = Probability.never
 
     public init() {}
   }
@@ -35,23 +35,23 @@ public struct HollowHost: Sendable {
 
   var nextDue: Instant? { responses.lazy.map(\.due).min() }
 
-  mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
-    let failure = random.chance(settings.failures) ? HostFailure("simulated failure") : nil
+  mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: ClockReading) {
+    let failure = random.randomBool(settings.failures) ? HostFailure("simulated failure") : nil
     let event: PrerequisiteEvent
     switch command {
     case .host(let step):
-      let takesEffect = failure == nil || random.chance(Ratio(1, in: 2))
+      let takesEffect = failure == nil || random.randomBool(Probability(1, in: 2))
       let result = takesEffect ? apply(step, for: uid) : .done
-      event = .host(failure.map(HostStep.Outcome.failed) ?? result)
+      event = .host(failure.map(HostOperation.Outcome.failed) ?? result)
     case .image(let container, let request):
       var image = LocalImage(id: "")
       image.command = [container]
-      let outcome = failure.map { ImageOutcome.failed($0.message) } ?? .present(image)
+      let outcome = failure.map { ImageRequestResult.failed($0.message) } ?? .present(image)
       event = .image(container: container, request, outcome)
     case .token(let request):
       let expiry = WallTime(
         milliseconds: moment.wall.milliseconds + request.expirationSeconds * 1000)
-      let token = IssuedToken(text: Hex.digits(random.next()), expiry: expiry)
+      let token = IssuedToken(text: Hex.zeroPadded(random.next()), expiry: expiry)
       event = .token(request, failure.map(Result.failure) ?? .success(token))
     case .mount(let request): event = .mounted(request, failure: failure)
     case .measure(let request): event = .measured(request, nil)
@@ -60,17 +60,17 @@ public struct HollowHost: Sendable {
       event = .devices(
         container: request.container, failure.map(Result.failure) ?? .success(ContainerEdits()))
     }
-    respond(.prerequisite(uid: uid, event), after: moment)
+    scheduleResponse(.prerequisite(uid: uid, event), after: moment)
   }
 
-  mutating func perform(_ operation: DesiredVolumeState, forVolume name: String, at moment: Moment)
+  mutating func perform(_ operation: DesiredVolumeState, forVolume name: String, at moment: ClockReading)
   {
     let outcome =
-      random.chance(settings.failures) ? .failed("simulated failure") : apply(operation, name)
-    respond(.volume(name: name, outcome), after: moment)
+      random.randomBool(settings.failures) ? .failed("simulated failure") : simulateVolumeOperation(operation, name)
+    scheduleResponse(.volume(name: name, outcome), after: moment)
   }
 
-  private mutating func apply(_ operation: DesiredVolumeState, _ name: String) -> VolumeOutcome {
+  private mutating func simulateVolumeOperation(_ operation: DesiredVolumeState, _ name: String) -> VolumeOutcome {
     switch operation {
     case .create(let bytes), .retain(let bytes), .recover(let bytes, _, _):
       volumes[name] = max(bytes, volumes[name] ?? 0)
@@ -82,22 +82,22 @@ public struct HollowHost: Sendable {
     }
   }
 
-  private mutating func respond(_ event: AgentCore.Event, after moment: Moment) {
-    let delay = Duration.milliseconds(random.below(settings.delayMillisecondsMax + 1))
+  private mutating func scheduleResponse(_ event: AgentCore.Event, after moment: ClockReading) {
+    let delay = Duration.milliseconds(random.randomBelow(settings.delayMillisecondsMax + 1))
     responses.append((moment.instant + delay, event))
   }
 
-  private mutating func apply(_ step: HostStep, for uid: String) -> HostStep.Outcome {
+  private mutating func apply(_ step: HostOperation, for uid: String) -> HostOperation.Outcome {
     var resources = podResources[uid] ?? PodHostResources()
     defer { podResources[uid] = resources == PodHostResources() ? nil : resources }
     switch step {
     case .createSandbox:
-      let sandbox = resources.sandbox ?? Sandbox(id: Hex.digits(random.next()))
+      let sandbox = resources.sandbox ?? Sandbox(id: Hex.zeroPadded(random.next()))
       resources.sandbox = sandbox
       return .sandbox(sandbox)
     case .attachNetwork:
       // These pods receive no traffic, so duplicate addresses are harmless.
-      let address = resources.address ?? "10.244.\(random.below(256)).\(1 + random.below(254))"
+      let address = resources.address ?? "10.244.\(random.randomBelow(256)).\(1 + random.randomBelow(254))"
       resources.address = address
       return .addresses([address])
     case .writeVolumes(let contents, _): resources.volumes = contents
@@ -109,7 +109,7 @@ public struct HollowHost: Sendable {
     return .done
   }
 
-  mutating func responses(by now: Instant) -> [AgentCore.Event] {
+  mutating func takeDueResponses(by now: Instant) -> [AgentCore.Event] {
     defer { responses.removeAll { $0.due <= now } }
     return responses.filter { $0.due <= now }.map(\.event)
   }

@@ -11,21 +11,21 @@ extension HollowNode {
     let window = UsageWindow(end: now, length: .zero)
     let pods = podUIDs.compactMap { uid -> PodUsage? in
       let running = (runtime.observedState(of: uid)?.containers ?? []).filter { $0.running != nil }
-      guard !running.isEmpty, let pod = spec(uid) else { return nil }
-      let usage = Self.usage(of: pod)
+      guard !running.isEmpty, let pod = podSpec(uid) else { return nil }
+      let usage = Self.annotatedUsage(of: pod)
       return PodUsage(
         uid: uid, window: window, containers: running.reduce(into: [:]) { $0[$1.name] = usage })
     }
     return NodeUsage(window: window, total: pods.map(\.total).reduce(.zero, +), pods: pods)
   }
 
-  private static func usage(of pod: StoredPodSpec) -> Usage {
+  private static func annotatedUsage(of pod: StoredPodSpec) -> ResourceUsage {
     guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
-    return Usage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
+    return ResourceUsage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
   }
 }
 
-extension Usage {
+extension ResourceUsage {
   /// A missing or invalid amount counts as zero.
   init(annotation: String) {
     var amounts: [Substring: Quantity] = [:]

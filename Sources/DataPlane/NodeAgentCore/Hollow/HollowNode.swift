@@ -35,7 +35,7 @@ public struct HollowNode: Core, Sendable {
     case resourcesMeasured(
       [PressureSignal: AvailableResource], podUsage: [String: PodResourceUsage])
     /// A shutdown request, or nil to cancel it.
-    case shutdown(NodeShutdown?)
+    case shutdown(NodeShutdownRequest?)
     /// The pods that the host's manifests currently define.
     case staticPods([StaticPod])
     case tick
@@ -64,9 +64,9 @@ public struct HollowNode: Core, Sendable {
   private var disk: [String: StoredPod] = [:]
   private var lease: Int64?
   public private(set) var hasSession = false
-  private var shutdown: NodeShutdown?
+  private var shutdown: NodeShutdownRequest?
   /// The progress of the active shutdown, as last reported by the agent.
-  public private(set) var shutdownProgress: NodeShutdown.Progress?
+  public private(set) var shutdownProgress: NodeShutdownRequest.Progress?
   private var available: [PressureSignal: AvailableResource] = [:]
   private var podUsage: [String: PodResourceUsage] = [:]
   private var agentWake: Instant?
@@ -85,16 +85,16 @@ public struct HollowNode: Core, Sendable {
 
   public var isAgentRunning: Bool { agent != nil }
 
-  public func spec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
+  public func podSpec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
 
   public mutating func step(
-    _ events: [Event], at moment: Moment, into effects: inout [Effect]
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     for event in events { handle(event, moment, &effects) }
-    wake(moment, into: &effects)
+    scheduleWakeup(moment, into: &effects)
   }
 
-  private mutating func handle(_ event: Event, _ moment: Moment, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, _ moment: ClockReading, _ effects: inout [Effect]) {
     switch event {
     case .start:
       precondition(agent == nil, "one agent per node")
@@ -102,28 +102,28 @@ public struct HollowNode: Core, Sendable {
       core.address = configuration.address
       core.entropy = configuration.seed
       agent = AgentCore(core)
-      deliver(
+      deliverToAgent(
         [.nodeReport(report), .shutdown(shutdown), .start(recoveredState())], moment, &effects)
     case .store(let event):
-      deliver([.store(event)], moment, &effects)
+      deliverToAgent([.store(event)], moment, &effects)
     case .resourcesMeasured(let available, let podUsage):
       (self.available, self.podUsage) = (available, podUsage)
-      deliver([.resourcesMeasured(available)], moment, &effects)
+      deliverToAgent([.resourcesMeasured(available)], moment, &effects)
     case .shutdown(let request):
       if request != shutdown { (shutdown, shutdownProgress) = (request, nil) }
-      deliver([.shutdown(request)], moment, &effects)
-    case .staticPods(let pods): deliver([.staticPods(pods)], moment, &effects)
+      deliverToAgent([.shutdown(request)], moment, &effects)
+    case .staticPods(let pods): deliverToAgent([.staticPods(pods)], moment, &effects)
     case .tick:
       requestedWake = nil
-      var changes: [HollowRuntime.Change] = []
+      var changes: [HollowRuntime.RuntimeChange] = []
       runtime.advance(to: moment, into: &changes)
-      deliver(changes.map(event(of:)) + host.responses(by: moment.instant), moment, &effects)
+      deliverToAgent(changes.map(agentEvent(of:)) + host.takeDueResponses(by: moment.instant), moment, &effects)
       if let due = agentWake, due <= moment.instant {
         agentWake = nil
-        deliver([.tick], moment, &effects)
+        deliverToAgent([.tick], moment, &effects)
       }
     case .stop:
-      deliver([.stop], moment, &effects)
+      deliverToAgent([.stop], moment, &effects)
       killAgent()
     }
   }
@@ -148,12 +148,12 @@ public struct HollowNode: Core, Sendable {
   }
 
   public mutating func killSupervisor(
-    of uid: String, at moment: Moment, into effects: inout [Effect]
+    of uid: String, at moment: ClockReading, into effects: inout [Effect]
   ) {
-    var changes: [HollowRuntime.Change] = []
+    var changes: [HollowRuntime.RuntimeChange] = []
     runtime.killSupervisor(uid, into: &changes)
-    deliver(changes.map(event(of:)), moment, &effects)
-    wake(moment, into: &effects)
+    deliverToAgent(changes.map(agentEvent(of:)), moment, &effects)
+    scheduleWakeup(moment, into: &effects)
   }
 
   // MARK: - Disk and runtime
@@ -170,8 +170,8 @@ public struct HollowNode: Core, Sendable {
   }
 
   /// Delivers events to the agent and executes its effects, until no more events result.
-  private mutating func deliver(
-    _ events: [AgentCore.Event], _ moment: Moment, _ effects: inout [Effect]
+  private mutating func deliverToAgent(
+    _ events: [AgentCore.Event], _ moment: ClockReading, _ effects: inout [Effect]
   ) {
     var events = events
     while !events.isEmpty {
@@ -184,10 +184,10 @@ public struct HollowNode: Core, Sendable {
         case .runtime(let command): events += execute(command, moment)
         case .prerequisite(let uid, let command):
           host.perform(command, for: uid, at: moment)
-          events += host.responses(by: moment.instant)
+          events += host.takeDueResponses(by: moment.instant)
         case .volume(let name, let operation):
           host.perform(operation, forVolume: name, at: moment)
-          events += host.responses(by: moment.instant)
+          events += host.takeDueResponses(by: moment.instant)
         case .recordEvent(let podEvent): effects.append(.recordEvent(podEvent))
         case .saveLease(let lease): self.lease = lease
         case .sessionChanged(let hasSession): self.hasSession = hasSession
@@ -207,9 +207,9 @@ public struct HollowNode: Core, Sendable {
   }
 
   private mutating func execute(
-    _ command: PodRuntimeCommand, _ moment: Moment
+    _ command: PodRuntimeCommand, _ moment: ClockReading
   ) -> [AgentCore.Event] {
-    var changes: [HollowRuntime.Change] = []
+    var changes: [HollowRuntime.RuntimeChange] = []
     var response: PodRuntimeEvent?
     switch command {
     case .saveSpec(let uid, let spec):
@@ -219,23 +219,23 @@ public struct HollowNode: Core, Sendable {
     case .saveDesiredState(let uid, let desiredState):
       disk[uid]?.desiredState = desiredState
       response = .desiredStateSaved(uid: uid, desiredState)
-      if let initContainers = agent?.runToCompletionContainers(of: uid) {
+      if let initContainers = agent?.runToCompletionContainerNames(of: uid) {
         runtime.setRunToCompletion(of: initContainers, in: uid)
       }
-      runtime.update(uid, desiredState, at: moment, into: &changes)
+      runtime.updateDesiredState(uid, desiredState, at: moment, into: &changes)
     case .startSupervisor(let uid):
-      runtime.start(uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
-    case .call(let call): response = .callCompleted(call, runtime.result(call))
+      runtime.startSupervisor(uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
+    case .call(let call): response = .callCompleted(call, runtime.simulateCallResult(call))
     case .removePod(let uid):
       disk[uid] = nil
       runtime.removePod(uid)
     }
     // Run the starts and exits that have no delay.
     runtime.advance(to: moment, into: &changes)
-    return (response.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
+    return (response.map { [.runtime($0)] } ?? []) + changes.map(agentEvent(of:))
   }
 
-  private func event(of change: HollowRuntime.Change) -> AgentCore.Event {
+  private func agentEvent(of change: HollowRuntime.RuntimeChange) -> AgentCore.Event {
     switch change {
     case .observed(let uid):
       .runtime(
@@ -246,7 +246,7 @@ public struct HollowNode: Core, Sendable {
     }
   }
 
-  private mutating func wake(_ moment: Moment, into effects: inout [Effect]) {
+  private mutating func scheduleWakeup(_ moment: ClockReading, into effects: inout [Effect]) {
     let times = [agent == nil ? nil : agentWake, runtime.nextDue, host.nextDue].compactMap { $0 }
     guard let first = times.min(), first != requestedWake else { return }
     requestedWake = first
@@ -261,7 +261,7 @@ public struct HollowNode: Core, Sendable {
     info.runtimeVersion = "hollow://1"
     var report = NodeReport(
       node: configuration.agent.node, address: configuration.address, hostInfo: info,
-      isolation: NodeReport.Isolation(
+      isolation: NodeReport.IsolationSupport(
         runtime: "hollow", cgroupMode: "none", enforcedLimits: ["cpu", "memory"]))
     report.port = configuration.port
     return report

@@ -2,36 +2,36 @@ import Base
 
 /// A hollow runtime's state for one pod: its supervisor, its files and its processes.
 struct HollowPod: Sendable {
-  var supervision: PodSupervision?
+  var supervision: PodSupervisorCore?
   var observedState: ObservedPodState?
   /// The init containers that must complete before the others start.
   var runToCompletionContainers: Set<String> = []
   var exitPlan: HollowExitPlan?
   /// Each container's process, from its spawn until its cleanup.
-  var processes: [String: Process] = [:]
+  var processes: [String: HollowProcess] = [:]
   /// Each container's last observed exit.
   var exitRecords: [String: ExitRecord] = [:]
   /// Each container's attempts, in the order in which their programs started.
   var startedAttempts: [String: [Int]] = [:]
 
-  struct Process: Sendable {
+  struct HollowProcess: Sendable {
     let identity: ProcessIdentity
     let attempt: Int
     let isContainer: Bool
-    var stage = Stage.spawning
+    var stage = ProcessStage.spawning
     /// When its program started; nil until then.
     var startedAt: Instant?
     /// Whether the supervisor that created the process was lost.
     var isOrphan = false
   }
 
-  enum Stage: Sendable {
+  enum ProcessStage: Sendable {
     case spawning, paused, running, dead
   }
 
   /// Simulates the loss of the supervisor, which also kills spawning processes and paused host
   /// processes.
-  mutating func loseSupervisor() {
+  mutating func simulateSupervisorLoss() {
     supervision = nil
     for (name, process) in processes {
       let survives = process.stage == .running || process.stage == .paused && process.isContainer
@@ -46,8 +46,8 @@ struct HollowPod: Sendable {
   }
 
   /// The state of the containers as a new supervisor recovers them.
-  var recoveredContainers: [String: PodSupervision.RecoveredContainer] {
-    var found = processes.mapValues { _ in PodSupervision.RecoveredContainer.needsCleanup }
+  var recoveredContainers: [String: PodSupervisorCore.RecoveredContainer] {
+    var found = processes.mapValues { _ in PodSupervisorCore.RecoveredContainer.needsCleanup }
     for container in observedState?.containers ?? [] {
       let (name, recorded) = (container.name, container.running?.process)
       if let process = processes[name], process.identity == recorded, process.stage != .dead {

@@ -11,17 +11,17 @@ public struct HollowRuntime: Sendable {
     /// 0, it exits immediately.
     public var stopMillisecondsMax = 20
     /// The fraction of containers that exit by themselves, in addition to init containers.
-    public var exits = Ratio.never
+    public var exits = Probability.never
     /// The fraction of those exits that are failures.
-    public var failures = Ratio(1, in: 2)
+    public var failures = Probability(1, in: 2)
     /// The maximum run time of a container that exits by itself.
     public var runMillisecondsMax = 60_000
     /// The probability that a supervisor is killed after one of its effects.
-    public var supervisorLosses = Ratio.never
+    public var supervisorLosses = Probability.never
     /// The supervisor that performs the effect with this number is killed immediately afterwards.
     public var crashAfterEffect: Int?
     /// The fraction of exits that go unobserved, among containers whose supervisor was killed.
-    public var unobservedExits = Ratio.never
+    public var unobservedExits = Probability.never
 
     public init() {}
   }
@@ -46,7 +46,7 @@ public struct HollowRuntime: Sendable {
   public private(set) var duplicateStarts: [RunningContainer] = []
 
   /// A change that the agent must be notified of.
-  public enum Change: Hashable, Sendable {
+  public enum RuntimeChange: Hashable, Sendable {
     /// The observed state was saved, or the supervisor started or exited.
     case observed(uid: String)
     case supervisorExited(uid: String, SupervisorExit)
@@ -79,7 +79,7 @@ public struct HollowRuntime: Sendable {
     self.settings = settings
     random = PRNG(seed: seed)
     boot = ""
-    boot = Hex.digits(random.next())
+    boot = Hex.zeroPadded(random.next())
   }
 
   /// All running containers, in start order.
@@ -121,8 +121,8 @@ public struct HollowRuntime: Sendable {
   }
 
   /// Starts a supervisor, which reads the saved desired state.
-  public mutating func start(
-    _ uid: String, desiredState: DesiredPodState?, at moment: Moment, into changes: inout [Change]
+  public mutating func startSupervisor(
+    _ uid: String, desiredState: DesiredPodState?, at moment: ClockReading, into changes: inout [RuntimeChange]
   ) {
     // The lock is held, so the second supervisor exits immediately.
     guard !isSupervised(uid) else {
@@ -130,25 +130,25 @@ public struct HollowRuntime: Sendable {
       return
     }
     var pod = pods[uid] ?? HollowPod()
-    pod.supervision = PodSupervision(observedState: pod.observedState ?? ObservedPodState())
+    pod.supervision = PodSupervisorCore(observedState: pod.observedState ?? ObservedPodState())
     pods[uid] = pod
     changes.append(.observed(uid: uid))
-    step(uid, .start(boot: boot, found: pod.recoveredContainers), at: moment, into: &changes)
-    if let desiredState { update(uid, desiredState, at: moment, into: &changes) }
+    stepSupervisor(uid, .start(boot: boot, found: pod.recoveredContainers), at: moment, into: &changes)
+    if let desiredState { updateDesiredState(uid, desiredState, at: moment, into: &changes) }
   }
 
   /// Delivers a newly saved desired state to the supervisor, if one is running.
-  public mutating func update(
-    _ uid: String, _ desiredState: DesiredPodState, at moment: Moment, into changes: inout [Change]
+  public mutating func updateDesiredState(
+    _ uid: String, _ desiredState: DesiredPodState, at moment: ClockReading, into changes: inout [RuntimeChange]
   ) {
-    step(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
+    stepSupervisor(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
 
   /// Fires all events that are due, in order.
-  public mutating func advance(to moment: Moment, into changes: inout [Change]) {
+  public mutating func advance(to moment: ClockReading, into changes: inout [RuntimeChange]) {
     while let first = schedule.first, first.due <= moment.instant {
       _ = schedule.popFirst()
-      fire(first, at: moment, into: &changes)
+      fireEvent(first, at: moment, into: &changes)
     }
   }
 
@@ -160,27 +160,27 @@ public struct HollowRuntime: Sendable {
   }
 
   /// Returns the result of a call. All probes and hooks succeed.
-  public func result(_ call: ContainerCall) -> ContainerCallResult {
+  public func simulateCallResult(_ call: ContainerCall) -> ContainerCallResult {
     guard case .inspect = call.action else { return .succeeded }
-    switch process(call.process, of: call.spec.name, in: call.uid)?.stage {
+    switch findProcess(call.process, of: call.spec.name, in: call.uid)?.stage {
     case .spawning, .paused: return .inspected(.paused)
     case .running: return .inspected(call.spec.oci == nil ? .waiting : .idle)
     case .dead, nil: return .inspected(.exited)
     }
   }
 
-  private func process(
+  private func findProcess(
     _ identity: ProcessIdentity, of container: String, in uid: String
-  ) -> HollowPod.Process? {
+  ) -> HollowPod.HollowProcess? {
     pods[uid]?.processes[container].flatMap { $0.identity == identity ? $0 : nil }
   }
 
   // MARK: - Fault injection
 
   /// Kills the pod's supervisor. Its containers keep running, and the next supervisor adopts them.
-  public mutating func killSupervisor(_ uid: String, into changes: inout [Change]) {
+  public mutating func killSupervisor(_ uid: String, into changes: inout [RuntimeChange]) {
     guard isSupervised(uid) else { return }
-    pods[uid]?.loseSupervisor()
+    pods[uid]?.simulateSupervisorLoss()
     changes += [.observed(uid: uid), .supervisorExited(uid: uid, .killed)]
   }
 
@@ -188,22 +188,22 @@ public struct HollowRuntime: Sendable {
   public mutating func reboot() {
     for uid in pods.keys { pods[uid]?.reboot() }
     schedule = Heap()
-    boot = Hex.digits(random.next())
+    boot = Hex.zeroPadded(random.next())
   }
 
   /// A disabled fault consumes no random number, so it does not change other runs.
-  private mutating func shouldInject(_ probability: Ratio) -> Bool {
-    probability != .never && random.chance(probability)
+  private mutating func shouldInjectFault(_ probability: Probability) -> Bool {
+    probability != .never && random.randomBool(probability)
   }
 
   // MARK: - One supervisor
 
-  private mutating func step(
-    _ uid: String, _ event: PodSupervision.Event, at moment: Moment, into changes: inout [Change]
+  private mutating func stepSupervisor(
+    _ uid: String, _ event: PodSupervisorCore.Event, at moment: ClockReading, into changes: inout [RuntimeChange]
   ) {
-    var effects: [PodSupervision.Effect] = []
+    var effects: [PodSupervisorCore.Effect] = []
     pods[uid]?.supervision?.step([event], at: moment, into: &effects)
-    var responses: [PodSupervision.Event] = []
+    var responses: [PodSupervisorCore.Event] = []
     for effect in effects where isSupervised(uid) {
       switch effect {
       case .spawn(let spec, let attempt): spawn(spec, attempt: attempt, of: uid, at: moment)
@@ -211,7 +211,7 @@ public struct HollowRuntime: Sendable {
         let observedState = pods[uid]?.supervision?.observedState
         pods[uid]?.observedState = observedState
         changes.append(.observed(uid: uid))
-      case .unpause(let name): unpause(name, of: uid, at: moment)
+      case .unpause(let name): unpauseContainer(name, of: uid, at: moment)
       case .signal(let name, .terminate):
         let exit = ProcessExitStatus(code: 0, signal: 15)
         scheduleExit(exit, of: name, in: uid, within: settings.stopMillisecondsMax, at: moment)
@@ -220,66 +220,66 @@ public struct HollowRuntime: Sendable {
           ProcessExitStatus(code: 0, signal: 9), of: name, in: uid, within: 0, at: moment)
       case .cleanUp(let name, _): pods[uid]?.processes[name] = nil
       case .resize: responses.append(.resized(failure: nil))
-      case .wake(let due): add(.tick, of: uid, due: due)
+      case .wake(let due): scheduleEvent(.tick, of: uid, due: due)
       case .exit:
         pods[uid]?.supervision = nil
         changes += [.observed(uid: uid), .supervisorExited(uid: uid, .normal)]
       }
-      countEffect(of: uid, into: &changes)
+      countEffectAndMaybeCrash(of: uid, into: &changes)
     }
-    for result in responses { step(uid, result, at: moment, into: &changes) }
+    for result in responses { stepSupervisor(uid, result, at: moment, into: &changes) }
   }
 
-  private mutating func countEffect(of uid: String, into changes: inout [Change]) {
+  private mutating func countEffectAndMaybeCrash(of uid: String, into changes: inout [RuntimeChange]) {
     effectCount += 1
-    if effectCount == settings.crashAfterEffect || shouldInject(settings.supervisorLosses) {
+    if effectCount == settings.crashAfterEffect || shouldInjectFault(settings.supervisorLosses) {
       killSupervisor(uid, into: &changes)
     }
   }
 
-  private mutating func fire(
-    _ scheduled: ScheduledEvent, at moment: Moment, into changes: inout [Change]
+  private mutating func fireEvent(
+    _ scheduled: ScheduledEvent, at moment: ClockReading, into changes: inout [RuntimeChange]
   ) {
     let uid = scheduled.uid
-    let event: PodSupervision.Event
+    let event: PodSupervisorCore.Event
     switch scheduled.kind {
     case .spawned(let name, let identity):
-      guard let process = process(identity, of: name, in: uid), process.stage == .spawning
+      guard let process = findProcess(identity, of: name, in: uid), process.stage == .spawning
       else { return }
       pods[uid]?.processes[name]?.stage = .paused
-      countEffect(of: uid, into: &changes)
-      let id = process.isContainer ? boot + Hex.digits(UInt64(identity.pid)) : ""
+      countEffectAndMaybeCrash(of: uid, into: &changes)
+      let id = process.isContainer ? boot + Hex.zeroPadded(UInt64(identity.pid)) : ""
       event = .spawned(name: name, attempt: process.attempt, identity, runtimeID: id)
     case .exited(let name, let identity, let exit):
-      guard let process = process(identity, of: name, in: uid), process.stage != .dead
+      guard let process = findProcess(identity, of: name, in: uid), process.stage != .dead
       else { return }
       pods[uid]?.processes[name]?.stage = .dead
-      let isObserved = !(process.isOrphan && shouldInject(settings.unobservedExits))
+      let isObserved = !(process.isOrphan && shouldInjectFault(settings.unobservedExits))
       if isObserved { pods[uid]?.exitRecords[name] = ExitRecord(process: identity, status: exit) }
       event = .exited(name: name, isObserved ? exit : nil)
     case .runTimeElapsed(let name, let identity, let exitPlan):
       guard exitPlan == pods[uid]?.exitPlan else { return }
-      return add(.exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
+      return scheduleEvent(.exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
     case .tick: event = .tick
     }
-    step(uid, event, at: moment, into: &changes)
+    stepSupervisor(uid, event, at: moment, into: &changes)
   }
 
   private mutating func spawn(
-    _ spec: ContainerSpec, attempt: Int, of uid: String, at moment: Moment
+    _ spec: ContainerSpec, attempt: Int, of uid: String, at moment: ClockReading
   ) {
     precondition(pods[uid]?.processes[spec.name] == nil, "a container is swept before its spawn")
     lastPID += 1
     let identity = ProcessIdentity(
       pid: lastPID, startTicks: UInt64(moment.instant.nanoseconds.magnitude), boot: boot)
-    pods[uid]?.processes[spec.name] = HollowPod.Process(
+    pods[uid]?.processes[spec.name] = HollowPod.HollowProcess(
       identity: identity, attempt: attempt, isContainer: spec.oci != nil)
-    scheduleWithin(
+    scheduleAfterRandomDelay(
       settings.startMillisecondsMax, at: moment, uid, .spawned(container: spec.name, identity))
   }
 
   /// Starts the container's program, and schedules an exit for some containers.
-  private mutating func unpause(_ name: String, of uid: String, at moment: Moment) {
+  private mutating func unpauseContainer(_ name: String, of uid: String, at moment: ClockReading) {
     guard let process = pods[uid]?.processes[name], process.stage == .paused else { return }
     pods[uid]?.processes[name]?.stage = .running
     pods[uid]?.processes[name]?.startedAt = moment.instant
@@ -289,9 +289,9 @@ public struct HollowRuntime: Sendable {
     }
     pods[uid]?.startedAttempts[name, default: []].append(process.attempt)
     let runsToCompletion = pods[uid]?.runToCompletionContainers.contains(name) == true
-    let isChosen = random.chance(settings.exits)
+    let isChosen = random.randomBool(settings.exits)
     guard runsToCompletion || isChosen else { return }
-    let exit = ProcessExitStatus(code: isChosen && random.chance(settings.failures) ? 1 : 0)
+    let exit = ProcessExitStatus(code: isChosen && random.randomBool(settings.failures) ? 1 : 0)
     let longest = runsToCompletion ? settings.startMillisecondsMax : settings.runMillisecondsMax
     scheduleExit(exit, of: name, in: uid, within: longest, at: moment)
   }
@@ -300,27 +300,27 @@ public struct HollowRuntime: Sendable {
     guard let exitPlan = pods[uid]?.exitPlan, exitPlan.containers.contains(name),
       let process = pods[uid]?.processes[name], let startedAt = process.startedAt
     else { return }
-    add(
+    scheduleEvent(
       .runTimeElapsed(container: name, process.identity, exitPlan), of: uid,
       due: startedAt + exitPlan.runTime)
   }
 
   private mutating func scheduleExit(
     _ exit: ProcessExitStatus, of name: String, in uid: String, within milliseconds: Int,
-    at moment: Moment
+    at moment: ClockReading
   ) {
     guard let process = pods[uid]?.processes[name] else { return }
-    scheduleWithin(milliseconds, at: moment, uid, .exited(container: name, process.identity, exit))
+    scheduleAfterRandomDelay(milliseconds, at: moment, uid, .exited(container: name, process.identity, exit))
   }
 
-  private mutating func scheduleWithin(
-    _ millisecondsMax: Int, at moment: Moment, _ uid: String, _ kind: SimulatedEvent
+  private mutating func scheduleAfterRandomDelay(
+    _ millisecondsMax: Int, at moment: ClockReading, _ uid: String, _ kind: SimulatedEvent
   ) {
-    let microseconds = millisecondsMax == 0 ? 0 : random.below(millisecondsMax * 1000)
-    add(kind, of: uid, due: moment.instant + .microseconds(microseconds))
+    let microseconds = millisecondsMax == 0 ? 0 : random.randomBelow(millisecondsMax * 1000)
+    scheduleEvent(kind, of: uid, due: moment.instant + .microseconds(microseconds))
   }
 
-  private mutating func add(_ kind: SimulatedEvent, of uid: String, due: Instant) {
+  private mutating func scheduleEvent(_ kind: SimulatedEvent, of uid: String, due: Instant) {
     lastNumber += 1
     schedule.insert(ScheduledEvent(due: due, number: lastNumber, uid: uid, kind: kind))
   }

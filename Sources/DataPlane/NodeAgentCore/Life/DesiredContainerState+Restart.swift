@@ -5,7 +5,7 @@ extension DesiredContainerState {
   /// Whether to restart after this exit. A stopped attempt has not completed, even if its exit code
   /// is 0.
   func shouldRestart(after exit: ContainerExit, by rules: RestartRules) -> Bool {
-    isStoppedWithoutFailure || isReset || rules.restarts(after: exit)
+    isStoppedWithoutFailure || isReset || rules.shouldRestart(after: exit)
       || (stop != nil && rules.policy != .never)
   }
 
@@ -13,7 +13,7 @@ extension DesiredContainerState {
   /// container of an earlier sandbox, it waits for the init containers.
   var isReset: Bool { spec.oci?.sandboxID == Self.resetSandbox }
 
-  mutating func reset() { spec.oci?.sandboxID = Self.resetSandbox }
+  mutating func markForReset() { spec.oci?.sandboxID = Self.resetSandbox }
 
   private static let resetSandbox = "reset"
 

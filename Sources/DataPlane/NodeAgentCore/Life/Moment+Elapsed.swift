@@ -1,6 +1,6 @@
 import Base
 
-extension Moment {
+extension ClockReading {
   /// Returns the time since a timestamp from a file. Clocks can jump and files can be corrupt, so
   /// the result is clamped to be non-negative and far from overflow.
   func elapsed(since time: WallTime) -> Duration {

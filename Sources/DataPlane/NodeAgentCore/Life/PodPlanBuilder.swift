@@ -6,7 +6,7 @@ import Base
 /// the next one to start. Sidecars stop after all other containers, in reverse order (Kubernetes'
 /// pod lifecycle; the kubelet's computeInitContainerActions and termination_order.go).
 struct PodPlanBuilder {
-  private let view: PodPlanner.View
+  private let view: PodPlanner.PlanInput
   private let now: Instant
   private let backoff: RestartBackoff
   private var desiredState: DesiredPodState
@@ -18,7 +18,7 @@ struct PodPlanBuilder {
   /// minimumGracePeriodInSeconds).
   private static let graceSecondsMin: Int64 = 2
 
-  init(view: PodPlanner.View, now: Instant, backoff: RestartBackoff) {
+  init(view: PodPlanner.PlanInput, now: Instant, backoff: RestartBackoff) {
     self.view = view
     self.now = now
     self.backoff = backoff
@@ -52,26 +52,26 @@ struct PodPlanBuilder {
 
   // MARK: - Running
 
-  mutating func run(_ pod: Pod) {
-    if let failure = failure(of: pod) {
+  mutating func planRunningPod(_ pod: Pod) {
+    if let failure = podFailure(of: pod) {
       desiredState.failure = failure
-      return stop(pod)
+      return stopPod(pod)
     }
     let isFinished = progress.isFinished(pod)
-    if view.suspension != nil, !isFinished { return stop(pod) }
+    if view.suspension != nil, !isFinished { return stopPod(pod) }
     if let setup = pod.setup, !isFinished {
       guard switchToReadySandbox(graceSeconds: pod.gracePeriodSeconds) else { return }
       if desiredState.sandbox != nil, view.resizeRejection == nil {
         desiredState.resources = setup.resources
       }
     }
-    if progress.shouldRestartAll(pod), !resetAll(pod) { return }
+    if progress.shouldRestartAll(pod), !restartAllContainers(pod) { return }
     if let grace = pod.stopGraceSeconds {
       for index in desiredState.containers.indices { stopContainer(index, graceSeconds: grace) }
     } else {
-      for spec in runnableContainers(pod, isFinished: isFinished) { converge(spec, of: pod) }
+      for spec in runnableContainers(pod, isFinished: isFinished) { reconcileContainer(spec, of: pod) }
     }
-    runEphemeral(pod, isFinished: isFinished)
+    planEphemeralContainers(pod, isFinished: isFinished)
     removeContainers(notIn: pod)
     if isFinished {
       stopSidecars(graceSeconds: pod.gracePeriodSeconds)
@@ -80,7 +80,7 @@ struct PodPlanBuilder {
     }
   }
 
-  private func failure(of pod: Pod) -> PodFailure? {
+  private func podFailure(of pod: Pod) -> PodFailure? {
     if let existing = desiredState.failure { return existing }
     if view.desiredState == nil, let rejection = view.rejection { return rejection }
     if progress.isFinished(pod) { return nil }
@@ -110,12 +110,12 @@ struct PodPlanBuilder {
   }
 
   /// Kills all containers, and then marks them to start again in order. Returns false until then.
-  private mutating func resetAll(_ pod: Pod) -> Bool {
+  private mutating func restartAllContainers(_ pod: Pod) -> Bool {
     let indices = (pod.initContainers + pod.containers).compactMap { index(of: $0.name) }
     let running = indices.filter { !progress.hasTerminated(desiredState.containers[$0]) }
     for index in running { stopContainer(index, graceSeconds: 0) }
     guard running.isEmpty else { return false }
-    for index in indices { desiredState.containers[index].reset() }
+    for index in indices { desiredState.containers[index].markForReset() }
     return true
   }
 
@@ -135,12 +135,12 @@ struct PodPlanBuilder {
     return due + pod.containers
   }
 
-  private mutating func runEphemeral(_ pod: Pod, isFinished: Bool) {
+  private mutating func planEphemeralContainers(_ pod: Pod, isFinished: Bool) {
     for spec in pod.ephemeralContainers where pod.setup != nil {
       if let index = index(of: spec.name) {
         if isFinished { stopContainer(index, graceSeconds: 0) }
       } else if !isFinished {
-        start(spec, of: pod)
+        startContainer(spec, of: pod)
       }
     }
   }
@@ -149,8 +149,8 @@ struct PodPlanBuilder {
     desiredState.containers.firstIndex { $0.spec.name == container }
   }
 
-  private mutating func converge(_ spec: ContainerSpec, of pod: Pod) {
-    guard let index = index(of: spec.name) else { return start(spec, of: pod) }
+  private mutating func reconcileContainer(_ spec: ContainerSpec, of pod: Pod) {
+    guard let index = index(of: spec.name) else { return startContainer(spec, of: pod) }
     let container = desiredState.containers[index]
     let template = pod.setup?[spec.name]
     let isChanged =
@@ -166,11 +166,11 @@ struct PodPlanBuilder {
         let grace = view.health.probeGracePeriods[spec.name] ?? pod.gracePeriodSeconds
         stopContainer(index, graceSeconds: grace, isProbeFailure: true)
       } else if let template {
-        resize(index, to: template, graceSeconds: pod.gracePeriodSeconds)
+        resizeContainer(index, to: template, graceSeconds: pod.gracePeriodSeconds)
       }
     case .cancelled:
       // It was stopped before it started, and is now needed again.
-      start(spec, of: pod, consecutiveRestarts: container.consecutiveRestarts)
+      startContainer(spec, of: pod, consecutiveRestarts: container.consecutiveRestarts)
     case .exited(let exit):
       // An init container's results may have been lost with the sandbox, as in a memory volume.
       let mustRerun =
@@ -178,13 +178,13 @@ struct PodPlanBuilder {
         && !container.isReset
       let shouldRestart = container.shouldRestart(after: exit, by: pod.restartRules(of: spec.name))
       if mustRerun || (isChanged && (shouldRestart || template == nil)) {
-        start(spec, of: pod)
+        startContainer(spec, of: pod)
       } else if shouldRestart {
         let consecutiveRestarts = container.consecutiveRestarts(before: exit, backoff)
         let due =
-          (view.exitObservedTimes[spec.name] ?? now) + backoff.delay(restarts: consecutiveRestarts)
+          (view.exitObservedTimes[spec.name] ?? now) + backoff.restartDelay(restarts: consecutiveRestarts)
         if due <= now {
-          start(spec, of: pod, consecutiveRestarts: consecutiveRestarts + 1)
+          startContainer(spec, of: pod, consecutiveRestarts: consecutiveRestarts + 1)
         } else {
           requeue(at: due)
         }
@@ -193,7 +193,7 @@ struct PodPlanBuilder {
   }
 
   /// Adds the container's next attempt to the desired state, or requests its spec.
-  private mutating func start(_ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0) {
+  private mutating func startContainer(_ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0) {
     let last = desiredState[spec.name]
     // The observed state is ahead only after the desired state was lost. Its attempt must not run
     // again.
@@ -221,7 +221,7 @@ struct PodPlanBuilder {
 
   /// Applies new resources to a running container: in place, unless its resize policy requires a
   /// restart.
-  private mutating func resize(_ index: Int, to template: ContainerTemplate, graceSeconds: Int) {
+  private mutating func resizeContainer(_ index: Int, to template: ContainerTemplate, graceSeconds: Int) {
     guard view.resizeRejection == nil,
       let current = desiredState.containers[index].spec.oci?.resources,
       current != template.resources
@@ -250,14 +250,14 @@ struct PodPlanBuilder {
   // MARK: - Stopping
 
   /// Stops the pod. Hooks and signals wait while proxies may still send it new connections.
-  mutating func stop(_ pod: Pod) {
+  mutating func stopPod(_ pod: Pod) {
     if let start = view.gracePeriodStart, now < start, isRunningAnything {
       return requeue(at: start)
     }
-    stopAll(graceSeconds: pod.gracePeriodSeconds)
+    stopAllContainers(graceSeconds: pod.gracePeriodSeconds)
   }
 
-  mutating func stopAll(graceSeconds: Int) {
+  mutating func stopAllContainers(graceSeconds: Int) {
     var haveOthersExited = true
     for index in desiredState.containers.indices
     where !view.sidecars.contains(desiredState.containers[index].spec.name) {
@@ -316,7 +316,7 @@ struct PodPlanBuilder {
     if let since, grace > 0 {
       remaining = min(grace, max(Self.graceSecondsMin * 1000, grace - (now - since).milliseconds))
     }
-    desiredState.containers[index].stop = DesiredContainerState.Stop(
+    desiredState.containers[index].stop = DesiredContainerState.StopRequest(
       graceMilliseconds: remaining,
       generation: container.stop?.generation ?? desiredState.generation + 1,
       isProbeFailure: container.stop?.isProbeFailure ?? isProbeFailure)

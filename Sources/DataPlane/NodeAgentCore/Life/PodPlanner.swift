@@ -18,7 +18,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// The action that a pod's spec requires of the node.
-  public indirect enum Intent: Equatable, Sendable {
+  public indirect enum DesiredAction: Equatable, Sendable {
     case run(Pod)
     /// The pod is being deleted, but its key still exists: stop it, and report its termination.
     case stop(Pod)
@@ -29,8 +29,8 @@ public struct PodPlanner: Sendable {
     case invalid(PodError, isDeleted: Bool)
   }
 
-  public struct View: Equatable, Sendable {
-    public var intent: Intent
+  public struct PlanInput: Equatable, Sendable {
+    public var intent: DesiredAction
     /// The last saved desired state; nil before the first.
     @IndirectOptional public var desiredState: DesiredPodState?
     public var observedState: ObservedPodState?
@@ -45,7 +45,7 @@ public struct PodPlanner: Sendable {
     /// When the pod's `activeDeadlineSeconds` expires.
     public var activeDeadline: Instant?
     /// The probe and hook state of the running containers.
-    public var health = Health()
+    public var health = ContainerProbeResults()
     /// The names of the sidecar containers, in order.
     public var sidecars: [String] = []
     /// The start of the grace period. It is in the future while the pod's connections are draining.
@@ -70,7 +70,7 @@ public struct PodPlanner: Sendable {
     public var runtime = RuntimeClass.process
 
     public init(
-      intent: Intent, desiredState: DesiredPodState? = nil, observedState: ObservedPodState? = nil,
+      intent: DesiredAction, desiredState: DesiredPodState? = nil, observedState: ObservedPodState? = nil,
       isSupervised: Bool = false, exitObservedTimes: [String: Instant] = [:]
     ) {
       self.intent = intent
@@ -88,7 +88,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// The probe and hook state of each container's current attempt, by container name.
-  public struct Health: Equatable, Sendable {
+  public struct ContainerProbeResults: Equatable, Sendable {
     /// The containers that have started, so that the containers that wait for them may start.
     public var started: Set<String> = []
     public var ready: Set<String> = []
@@ -124,15 +124,15 @@ public struct PodPlanner: Sendable {
     case removePod
   }
 
-  public func plan(_ view: View, now: Instant) -> [Effect] {
+  public func plan(_ view: PlanInput, now: Instant) -> [Effect] {
     var builder = PodPlanBuilder(view: view, now: now, backoff: backoff)
     switch view.intent {
-    case .run(let pod): builder.run(pod)
-    case .stop(let pod): builder.stop(pod)
-    case .remove(let graceSeconds): builder.stopAll(graceSeconds: graceSeconds)
+    case .run(let pod): builder.planRunningPod(pod)
+    case .stop(let pod): builder.stopPod(pod)
+    case .remove(let graceSeconds): builder.stopAllContainers(graceSeconds: graceSeconds)
     // The missing object may still be created, so the pod's other containers keep running.
     case .invalid(.unavailable, isDeleted: false) where view.eviction == nil: break
-    case .invalid: builder.stopAll(graceSeconds: Pod.graceSecondsDefault)
+    case .invalid: builder.stopAllContainers(graceSeconds: Pod.graceSecondsDefault)
     }
     return builder.finalEffects
   }

@@ -77,7 +77,7 @@ struct PodProgress {
         isInCurrentSandbox(desired.spec.name),
         !desired.isStoppedWithoutFailure, case .exited(let exit) = phase(of: desired)
       else { return false }
-      return pod.restartRules(of: desired.spec.name).restartsPod(after: exit)
+      return pod.restartRules(of: desired.spec.name).shouldRestartPod(after: exit)
     }
   }
 }

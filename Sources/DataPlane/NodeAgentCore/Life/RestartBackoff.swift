@@ -16,7 +16,7 @@ public struct RestartBackoff: Equatable, Sendable {
   }
 
   /// Returns the delay after `restarts` consecutive restarts, which must not be negative.
-  public func delay(restarts: Int) -> Duration {
+  public func restartDelay(restarts: Int) -> Duration {
     precondition(restarts >= 0, "restarts are counted upward")
     guard restarts > 0 else { return .zero }
     var delay = base

@@ -30,12 +30,12 @@ public struct CRILogDecoder: Sendable {
       let line = bytes[start..<offset]
       start = offset + 1
       if pending.isEmpty {
-        write(line, into: &output)
+        decodeLine(line, into: &output)
       } else {
         pending.append(contentsOf: line.array)
         let joined = Bytes(pending)
         pending.removeAll(keepingCapacity: true)
-        write(joined, into: &output)
+        decodeLine(joined, into: &output)
       }
     }
     if start < bytes.count, pending.count < Self.lineBytesMax {
@@ -44,8 +44,8 @@ public struct CRILogDecoder: Sendable {
   }
 
   /// Decodes `<time> <stream> <F or P> <text>`. As in the kubelet, other lines are skipped.
-  private mutating func write(_ line: Bytes, into output: inout ByteBuffer) {
-    guard let first = Self.space(line, from: 0), let second = Self.space(line, from: first + 1),
+  private mutating func decodeLine(_ line: Bytes, into output: inout ByteBuffer) {
+    guard let first = Self.indexOfSpace(line, from: 0), let second = Self.indexOfSpace(line, from: first + 1),
       second + 2 <= line.count
     else { return }
     let isFullLine = line[second + 1] == UInt8(ascii: "F")
@@ -55,22 +55,22 @@ public struct CRILogDecoder: Sendable {
       guard let written = WallTime(rfc3339: time.text), written >= since else { return }
     }
     if timestamps && isLineStart {
-      emit(time, into: &output)
-      emit(" ", into: &output)
+      writeWithinLimit(time, into: &output)
+      writeWithinLimit(" ", into: &output)
     }
     let text = min(second + 3, line.count)
-    emit(line[text..<line.count], into: &output)
-    if isFullLine { emit("\n", into: &output) }
+    writeWithinLimit(line[text..<line.count], into: &output)
+    if isFullLine { writeWithinLimit("\n", into: &output) }
   }
 
-  private mutating func emit(_ bytes: Bytes, into output: inout ByteBuffer) {
+  private mutating func writeWithinLimit(_ bytes: Bytes, into output: inout ByteBuffer) {
     guard let left = bytesLeft else { return output.write(bytes) }
     let allowed = bytes.prefix(min(left, bytes.count))
     output.write(allowed)
     bytesLeft = left - allowed.count
   }
 
-  private static func space(_ line: Bytes, from start: Int) -> Int? {
+  private static func indexOfSpace(_ line: Bytes, from start: Int) -> Int? {
     var offset = start
     while offset < line.count {
       if line[offset] == UInt8(ascii: " ") { return offset }

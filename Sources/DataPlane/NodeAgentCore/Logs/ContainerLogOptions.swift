@@ -17,44 +17,44 @@ public struct ContainerLogOptions: Equatable, Sendable {
 
   public init() {}
 
-  public struct InvalidParameter: Error, Equatable, Sendable {
+  public struct InvalidParameterError: Error, Equatable, Sendable {
     public let parameter: String
   }
 
   /// Parses a query without percent-decoding, because API servers send only names, digits and UTC
   /// times. Unknown parameters are ignored.
-  public init(query: String, now: WallTime) throws(InvalidParameter) {
+  public init(query: String, now: WallTime) throws(InvalidParameterError) {
     for pair in query.split(byte: "&") {
       let sides = pair.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
       let name = String(sides[0])
       let value = sides.count > 1 ? String(sides[1]) : ""
       switch name {
-      case "follow": follow = try Self.flag(name, value)
-      case "previous": previous = try Self.flag(name, value)
-      case "timestamps": timestamps = try Self.flag(name, value)
-      case "tailLines": tailLines = try Self.count(name, value)
-      case "limitBytes": limitBytes = try Self.count(name, value)
+      case "follow": follow = try Self.parseBool(name, value)
+      case "previous": previous = try Self.parseBool(name, value)
+      case "timestamps": timestamps = try Self.parseBool(name, value)
+      case "tailLines": tailLines = try Self.parseNonNegativeInt(name, value)
+      case "limitBytes": limitBytes = try Self.parseNonNegativeInt(name, value)
       case "sinceSeconds":
-        let seconds = Int64(min(try Self.count(name, value), 1 << 40))
+        let seconds = Int64(min(try Self.parseNonNegativeInt(name, value), 1 << 40))
         since = WallTime(milliseconds: now.milliseconds - seconds * 1000)
       case "sinceTime":
-        guard let time = WallTime(rfc3339: value) else { throw InvalidParameter(parameter: name) }
+        guard let time = WallTime(rfc3339: value) else { throw InvalidParameterError(parameter: name) }
         since = time
       default: break
       }
     }
   }
 
-  private static func flag(_ name: String, _ value: String) throws(InvalidParameter) -> Bool {
+  private static func parseBool(_ name: String, _ value: String) throws(InvalidParameterError) -> Bool {
     switch value {
     case "true", "1": return true
     case "false", "0": return false
-    default: throw InvalidParameter(parameter: name)
+    default: throw InvalidParameterError(parameter: name)
     }
   }
 
-  private static func count(_ name: String, _ value: String) throws(InvalidParameter) -> Int {
-    guard let count = Int(value), count >= 0 else { throw InvalidParameter(parameter: name) }
+  private static func parseNonNegativeInt(_ name: String, _ value: String) throws(InvalidParameterError) -> Int {
+    guard let count = Int(value), count >= 0 else { throw InvalidParameterError(parameter: name) }
     return count
   }
 }

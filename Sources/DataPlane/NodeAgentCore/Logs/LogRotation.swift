@@ -14,7 +14,7 @@ public struct LogRotation: Hashable, Sendable {
 
   /// Returns the suffix for the next rotated file, such as `20240102-030405`. It sorts after
   /// `last`, the suffix of the newest rotated file, even if the clock was set back.
-  public static func suffix(at now: WallTime, after last: String?) -> String {
+  public static func nextRotationSuffix(at now: WallTime, after last: String?) -> String {
     let earliest = last.flatMap(time(ofSuffix:)).map { $0.milliseconds + 1000 } ?? .min
     let time = WallTime(milliseconds: max(now.milliseconds, earliest))
     return time.rfc3339.filter { $0.isNumber || $0 == "T" }.replacing(bytes: "T", with: "-")

@@ -28,7 +28,7 @@ public struct PodLogInfo: Equatable, Sendable {
     case badRequest(String)
   }
 
-  public func attempt(
+  public func resolveAttempt(
     _ container: String, previous: Bool, of pod: String
   ) throws(LookupError) -> Int {
     guard containers.contains(container) else {
@@ -90,7 +90,7 @@ extension AgentPod {
     else { return [] }
     let names = (observedState?.containers ?? []).compactMap { container -> String? in
       guard case .exited(let exit) = container.state else { return nil }
-      return pod.restartRules(of: container.name).restarts(after: exit) ? container.name : nil
+      return pod.restartRules(of: container.name).shouldRestart(after: exit) ? container.name : nil
     }
     return Set(names)
   }

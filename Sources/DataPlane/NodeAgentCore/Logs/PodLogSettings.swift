@@ -41,8 +41,8 @@ public struct PodLogSettings: Hashable, Sendable {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
     rotation.fileBytesMax = try file["maxSize"].integer(in: 1...Int64.max)
-    rotation.filesMax = Int(try file["maxFiles"].counter(from: 2))
-    guard let reader = file.optional("location") else { return }
+    rotation.filesMax = Int(try file["maxFiles"].readBoundedInteger(from: 2))
+    guard let reader = file.optionalMember("location") else { return }
     location = Location(
       directory: try reader["directory"].string(), owner: try reader["owner"].string(),
       linkPrefix: try reader["linkPrefix"].string())
@@ -68,7 +68,7 @@ extension PodLogSettings.Location {
   private static let linkStemBytesMax = PodLogSettings.nameBytesMax - ".log".utf8.count
 
   /// The log file of one attempt. Attempts count from 1, and files from 0, like `restartCount`.
-  public func file(container: String, attempt: Int) -> String {
+  public func logFilePath(container: String, attempt: Int) -> String {
     "\(directory)/\(container)/\(attempt - 1).log"
   }
 

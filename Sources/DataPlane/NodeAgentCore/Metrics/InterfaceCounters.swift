@@ -3,10 +3,10 @@ import Base
 /// The traffic counters of one network interface since its creation.
 public struct InterfaceCounters: Equatable, Sendable {
   public let name: String
-  let received: Direction
-  let transmitted: Direction
+  let received: DirectionCounters
+  let transmitted: DirectionCounters
 
-  struct Direction: Equatable {
+  struct DirectionCounters: Equatable {
     let bytes: Int64
     let packets: Int64
     let errors: Int64
@@ -14,18 +14,18 @@ public struct InterfaceCounters: Equatable, Sendable {
   }
 
   /// Parses /proc/PID/net/dev (proc_net(5)), and omits the loopback interface.
-  public static func all(in table: String) -> [InterfaceCounters] {
+  public static func parseInterfaces(in table: String) -> [InterfaceCounters] {
     table.split(byte: "\n").compactMap { line in
       let fields = line.split { $0 == " " || $0 == ":" }
       let numbers = fields.dropFirst().compactMap { Int64($0) }
       guard numbers.count == 16, fields[0] != "lo" else { return nil }
-      func direction(at column: Int) -> Direction {
-        Direction(
+      func directionCounters(at column: Int) -> DirectionCounters {
+        DirectionCounters(
           bytes: numbers[column], packets: numbers[column + 1], errors: numbers[column + 2],
           drops: numbers[column + 3])
       }
       return InterfaceCounters(
-        name: String(fields[0]), received: direction(at: 0), transmitted: direction(at: 8))
+        name: String(fields[0]), received: directionCounters(at: 0), transmitted: directionCounters(at: 8))
     }
   }
 }

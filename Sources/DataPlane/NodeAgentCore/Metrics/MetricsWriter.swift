@@ -5,20 +5,20 @@ struct MetricsWriter {
   private(set) var text = ""
 
   /// A measured object, and the labels of all its series.
-  struct Row<Subject> {
+  struct LabeledSubject<Subject> {
     let subject: Subject
     fileprivate let labels: String
 
     init(_ subject: Subject, _ labels: [String: String] = [:]) {
       self.subject = subject
-      let pairs = labels.sorted { $0.key < $1.key }.map { "\($0)=\"\(escaped($1))\"" }
+      let pairs = labels.sorted { $0.key < $1.key }.map { "\($0)=\"\(escapedLabelValue($1))\"" }
       self.labels = pairs.isEmpty ? "" : "{\(pairs.joined(separator: ","))}"
     }
   }
 
   /// Adds a sample for each row that has a value. A name that ends in `_total` is a counter.
-  mutating func add<Subject, Value: Numeric>(
-    _ name: String, _ help: String, of rows: [Row<Subject>], _ value: (Subject) -> Value?
+  mutating func addMetric<Subject, Value: Numeric>(
+    _ name: String, _ help: String, of rows: [LabeledSubject<Subject>], _ value: (Subject) -> Value?
   ) {
     let samples = rows.compactMap { row in
       value(row.subject).map { "\(name)\(row.labels) \($0)\n" }
@@ -29,7 +29,7 @@ struct MetricsWriter {
     text += samples.joined()
   }
 
-  private static func escaped(_ value: String) -> String {
+  private static func escapedLabelValue(_ value: String) -> String {
     value.unicodeScalars.reduce(into: "") { text, scalar in
       switch scalar {
       case "\\", "\"": text += "\\\(scalar)"

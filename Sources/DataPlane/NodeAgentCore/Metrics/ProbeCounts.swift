@@ -2,9 +2,9 @@ import Base
 
 /// The results of each container's probes, for the kubelet's `/metrics/probes`.
 public struct ProbeCounts: Sendable {
-  private var pods: [String: (name: PodName, counts: [Series: Int])] = [:]
+  private var pods: [String: (name: PodIdentity, counts: [ProbeSeriesKey: Int])] = [:]
 
-  private struct Series: Hashable {
+  private struct ProbeSeriesKey: Hashable {
     let container: String
     let type: String
     let result: String
@@ -13,7 +13,7 @@ public struct ProbeCounts: Sendable {
   public init() {}
 
   /// Counts the outcome if the call was a probe of a pod that `core` still has.
-  public mutating func add(
+  public mutating func countResult(
     _ outcome: ContainerCallResult, of call: ContainerCall, in core: AgentCore
   ) {
     let type: String
@@ -33,14 +33,14 @@ public struct ProbeCounts: Sendable {
       guard let name = core.pods[call.uid]?.pod?.apiName else { return }
       pods[call.uid] = (name, [:])
     }
-    let series = Series(container: call.spec.name, type: type, result: result)
+    let series = ProbeSeriesKey(container: call.spec.name, type: type, result: result)
     pods[call.uid]?.counts[series, default: 0] += 1
   }
 
   public mutating func remove(pod uid: String) { pods[uid] = nil }
 
   public var metricsText: String {
-    var rows: [MetricsWriter.Row<Int>] = []
+    var rows: [MetricsWriter.LabeledSubject<Int>] = []
     for (uid, pod) in pods.sorted(by: { $0.key < $1.key }) {
       let counts = pod.counts.sorted {
         ($0.key.container, $0.key.type, $0.key.result)
@@ -51,11 +51,11 @@ public struct ProbeCounts: Sendable {
           "namespace": pod.name.namespace, "pod": pod.name.name, "pod_uid": uid,
           "container": series.container, "probe_type": series.type, "result": series.result,
         ]
-        rows.append(MetricsWriter.Row(count, labels))
+        rows.append(MetricsWriter.LabeledSubject(count, labels))
       }
     }
     var writer = MetricsWriter()
-    writer.add("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
+    writer.addMetric("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
     return writer.text
   }
 }

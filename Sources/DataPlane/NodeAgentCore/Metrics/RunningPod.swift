@@ -2,7 +2,7 @@ public import Base
 
 /// A pod in which at least one container runs, with the names that label its metrics.
 public struct RunningPod: Sendable {
-  public let name: PodName
+  public let name: PodIdentity
   public let containers: [RunningContainer]
   /// The images, by container name.
   public let images: [String: String]
@@ -18,12 +18,12 @@ public struct RunningPod: Sendable {
 
 extension RunningPod {
   /// Returns a problem for each claim that is full. `measure` reads a local volume's path.
-  public func fullClaims(measure: (String) -> VolumeStats?) -> [Problem] {
+  public func fullClaimProblems(measure: (String) -> VolumeStats?) -> [OperationalProblem] {
     Set(claimVolumes.values).sorted().compactMap { claim in
       (claimStats[claim] ?? claimPaths[claim].flatMap(measure))?.shortage.map {
-        Problem(
+        OperationalProblem(
           .volumeFull,
-          subject: Problem.subject("persistentvolumeclaim", namespace: name.namespace, name: claim),
+          subject: OperationalProblem.objectSubject("persistentvolumeclaim", namespace: name.namespace, name: claim),
           "the volume of persistentvolumeclaim/\(claim) in namespace \(name.namespace) is full: \($0)",
           fix: "delete files from it, or raise spec.resources.requests.storage of the PVC")
       }
@@ -51,7 +51,7 @@ extension AgentCore {
   }
 
   /// Whether each of the pod's regular containers has been started at least once.
-  public func hasStarted(_ uid: String) -> Bool {
+  public func haveAllContainersStarted(_ uid: String) -> Bool {
     guard let observedState = pods[uid]?.observedState, let containers = pods[uid]?.pod?.containers
     else {
       return false

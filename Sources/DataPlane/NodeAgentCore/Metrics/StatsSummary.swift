@@ -21,10 +21,10 @@ public struct StatsSummary: Sendable {
 
   /// Returns the document. CPU rates are omitted if `usage` does not have them yet.
   public func json(with usage: NodeUsage?) -> JSONValue {
-    var host = resources(stats.host, rate: usage?.total, limitBytes: stats.memoryBytes)
+    var host = cpuAndMemoryFields(stats.host, rate: usage?.total, limitBytes: stats.memoryBytes)
     host["nodeName"] = .string(node)
     host["startTime"] = stats.bootTime.map { .string($0.rfc3339) }
-    host["network"] = network(stats.interfaces)
+    host["network"] = networkStatsJSON(stats.interfaces)
     host["fs"] = .object(fileSystem.json(at: stats.time))
     let pods = stats.pods.map { json(of: $0, usage?.pods[$0.pod.name.uid]) }
     return ["node": .object(host), "pods": .array(pods)]
@@ -34,19 +34,19 @@ public struct StatsSummary: Sendable {
 
   private func json(of pod: PodStats, _ usage: PodUsage?) -> JSONValue {
     let name = pod.pod.name
-    var object = resources(
+    var object = cpuAndMemoryFields(
       pod.total, rate: usage?.total, groups: pod.containers.compactMap(\.group))
     object["podRef"] = name.reference
     let start = pod.pod.startTime ?? pod.containers.map(\.container.run.startedAt).min()
     object["startTime"] = start.map { .string($0.rfc3339) }
-    object["network"] = network(pod.interfaces)
+    object["network"] = networkStatsJSON(pod.interfaces)
     object["ephemeral-storage"] = diskBytes[name.uid].map {
       ["time": time, "usedBytes": .number($0)]
     }
     let containers = pod.containers.sorted { $0.container.name < $1.container.name }
     object["containers"] = .array(
       containers.map { each in
-        var container = resources(
+        var container = cpuAndMemoryFields(
           each.counters, rate: usage?.containers[each.container.name],
           limitBytes: each.group?.memoryLimitBytes, groups: each.group.map { [$0] } ?? [])
         container["name"] = .string(each.container.name)
@@ -65,8 +65,8 @@ public struct StatsSummary: Sendable {
   }
 
   /// Returns the fields `cpu` and `memory`.
-  private func resources(
-    _ counters: UsageSample.Counters, rate: Usage?, limitBytes: Int64? = nil,
+  private func cpuAndMemoryFields(
+    _ counters: UsageSample.Counters, rate: ResourceUsage?, limitBytes: Int64? = nil,
     groups: [CgroupStats] = []
   ) -> JSONObject {
     var (cpu, memory) = (JSONObject(), JSONObject())
@@ -90,7 +90,7 @@ public struct StatsSummary: Sendable {
   }
 
   /// As with the kubelet, the top-level counters are those of `eth0`.
-  private func network(_ interfaces: [InterfaceCounters]) -> JSONValue? {
+  private func networkStatsJSON(_ interfaces: [InterfaceCounters]) -> JSONValue? {
     guard !interfaces.isEmpty else { return nil }
     let all = interfaces.map { each -> JSONValue in
       [

@@ -4,11 +4,11 @@ import Objects
 
 /// The capacity and free space of a file system.
 public struct VolumeStats: Hashable, Sendable {
-  private let bytes: Amounts
+  private let bytes: UsageAmounts
   /// Nil if a CSI driver does not report them.
-  private let inodes: Amounts?
+  private let inodes: UsageAmounts?
 
-  public struct Amounts: Hashable, Sendable {
+  public struct UsageAmounts: Hashable, Sendable {
     let total: Int64
     let free: Int64
     let used: Int64
@@ -18,7 +18,7 @@ public struct VolumeStats: Hashable, Sendable {
     }
   }
 
-  public init(bytes: Amounts, inodes: Amounts?) {
+  public init(bytes: UsageAmounts, inodes: UsageAmounts?) {
     self.bytes = bytes
     self.inodes = inodes
   }
@@ -48,7 +48,7 @@ public struct VolumeStats: Hashable, Sendable {
   /// reads a host path, and returns nil if that fails.
   public static func metricsText(of pods: [RunningPod], measure: (String) -> VolumeStats?) -> String
   {
-    var rows: [MetricsWriter.Row<VolumeStats>] = []
+    var rows: [MetricsWriter.LabeledSubject<VolumeStats>] = []
     var seen: Set<[String: String]> = []
     for pod in pods {
       for claim in Set(pod.claimVolumes.values).sorted() {
@@ -56,19 +56,19 @@ public struct VolumeStats: Hashable, Sendable {
         guard seen.insert(labels).inserted,
           let stats = pod.claimStats[claim] ?? pod.claimPaths[claim].flatMap(measure)
         else { continue }
-        rows.append(MetricsWriter.Row(stats, labels))
+        rows.append(MetricsWriter.LabeledSubject(stats, labels))
       }
     }
     var writer = MetricsWriter()
-    func add(_ name: String, _ help: String, _ value: (VolumeStats) -> Int64?) {
-      writer.add("kubelet_volume_stats_" + name, help, of: rows, value)
+    func addVolumeMetric(_ name: String, _ help: String, _ value: (VolumeStats) -> Int64?) {
+      writer.addMetric("kubelet_volume_stats_" + name, help, of: rows, value)
     }
-    add("capacity_bytes", "Capacity of the volume, in bytes.") { $0.bytes.total }
-    add("available_bytes", "Available bytes in the volume.") { $0.bytes.free }
-    add("used_bytes", "Used or reserved bytes in the volume.") { $0.bytes.used }
-    add("inodes", "Total inodes in the volume.") { $0.inodes?.total }
-    add("inodes_free", "Free inodes in the volume.") { $0.inodes?.free }
-    add("inodes_used", "Used inodes in the volume.") { $0.inodes?.used }
+    addVolumeMetric("capacity_bytes", "Capacity of the volume, in bytes.") { $0.bytes.total }
+    addVolumeMetric("available_bytes", "Available bytes in the volume.") { $0.bytes.free }
+    addVolumeMetric("used_bytes", "Used or reserved bytes in the volume.") { $0.bytes.used }
+    addVolumeMetric("inodes", "Total inodes in the volume.") { $0.inodes?.total }
+    addVolumeMetric("inodes_free", "Free inodes in the volume.") { $0.inodes?.free }
+    addVolumeMetric("inodes_used", "Used inodes in the volume.") { $0.inodes?.used }
     return writer.text
   }
 }

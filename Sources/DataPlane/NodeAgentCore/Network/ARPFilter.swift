@@ -16,7 +16,7 @@ public struct ARPFilter: Sendable {
   public var existenceCheck: String { "list table bridge \(table)\n" }
 
   /// Returns a script for `nft -f` that replaces the table, or removes it if there are no pods.
-  public func rules(for records: [CNIRecord]) -> String {
+  public func nftScript(for records: [CNIAttachmentRecord]) -> String {
     let removal = "add table bridge \(table)\ndelete table bridge \(table)\n"
     let pods = records.flatMap { record in
       record.addresses.filter { $0.family == .v4 }.map { ("\"\(record.link.name)\"", $0) }

@@ -30,7 +30,7 @@ public struct BridgeLayout: Equatable, Sendable {
   }
 
   /// Returns the name and MAC address of the host's end of a node's link.
-  public func port(ofNode index: Int) -> (name: String, hardwareAddress: [UInt8]) {
+  public func bridgePort(ofNode index: Int) -> (name: String, hardwareAddress: [UInt8]) {
     ("keelson-n\(index + 1)", hardwareAddress.dropLast() + [UInt8(index)])
   }
 
@@ -39,12 +39,12 @@ public struct BridgeLayout: Equatable, Sendable {
   ///
   /// The cluster's ranges are excluded by address, not by link, because on many hosts even bridged
   /// packets pass through this chain.
-  public func rules(for range: IPRange, excluding internalRanges: [IPRange]) -> String {
+  public func masqueradeScript(for range: IPRange, excluding internalRanges: [IPRange]) -> String {
     let (family, ip) = (range.family, range.family.nftName)
     let excluded = ([range] + internalRanges).filter { $0.family == family }.map(\.description)
       .joined(
         separator: ", ")
-    return NFTScript.replacing(
+    return NFTScript.replaceTableScript(
       Self.table, family,
       with: """
         chain leaving {

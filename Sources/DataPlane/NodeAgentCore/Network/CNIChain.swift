@@ -20,7 +20,7 @@ public struct CNIChain: Equatable, Sendable {
     case status = "STATUS"
     case collectGarbage = "GC"
 
-    func exists(in version: String) -> Bool {
+    func isSupported(in version: String) -> Bool {
       switch self {
       case .add, .delete: true
       case .check: ["0.4.0", "1.0.0", "1.1.0"].contains(version)
@@ -42,7 +42,7 @@ public struct CNIChain: Equatable, Sendable {
     }
 
     /// Returns the standard input for STATUS, or for GC if the sandboxes to keep are specified.
-    public func networkInput(validSandboxIDs: [String]? = nil) -> Bytes {
+    public func networkCommandInput(validSandboxIDs: [String]? = nil) -> Bytes {
       var input = configuration
       input["runtimeConfig"] = nil
       input[CNIChain.validAttachmentsKey] = validSandboxIDs.map { ids in
@@ -54,7 +54,7 @@ public struct CNIChain: Equatable, Sendable {
 
     /// Returns the standard input for an operation on a pod. For ADD, `previous` is the result of
     /// the preceding plugin. For DEL and CHECK, it is the result of the whole chain.
-    public func input(previous: NetworkResult?) -> Bytes {
+    public func podCommandInput(previous: PodNetworkResult?) -> Bytes {
       var input = configuration
       input["prevResult"] = previous?.json
       return Bytes(JSONValue.object(input).text())
@@ -70,7 +70,7 @@ public struct CNIChain: Equatable, Sendable {
     }
   }
 
-  public static func chosenFile(among names: [String]) -> String? {
+  public static func selectConfigurationFile(among names: [String]) -> String? {
     names.filter { [".conflist", ".conf", ".json"].contains(where: $0.hasSuffix) }.min()
   }
 
@@ -113,7 +113,7 @@ public struct CNIChain: Equatable, Sendable {
         )
       }
       plugin.configuration["name"] = list["name"]
-      plugin.configuration["cniVersion"] = Self.version(of: list)
+      plugin.configuration["cniVersion"] = Self.highestSupportedVersion(of: list)
       plugin.applyCapabilities(capabilityArguments)
       return plugin
     }
@@ -126,14 +126,14 @@ public struct CNIChain: Equatable, Sendable {
 
   /// Whether the configuration's version defines the operation, and no setting disables it.
   public func allows(_ command: Command) -> Bool {
-    command.exists(in: plugins.first?.configuration["cniVersion"]?.string ?? "")
+    command.isSupported(in: plugins.first?.configuration["cniVersion"]?.string ?? "")
       && !(command == .check && disablesCheck) && !(command == .collectGarbage && disablesGC)
   }
 
   /// Returns the highest version that both the list and Keelson support (CNI §1, "Version
   /// considerations"). If there is none, it returns the list's own version, for the plugins to
   /// validate.
-  private static func version(of list: JSONValue) -> JSONValue? {
+  private static func highestSupportedVersion(of list: JSONValue) -> JSONValue? {
     let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
     let known: [JSONValue] = ["1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
     return known.first(where: offered.contains) ?? list["cniVersion"]
@@ -141,7 +141,7 @@ public struct CNIChain: Equatable, Sendable {
 
   /// Returns the environment variables of a call. `attachment` is nil for STATUS and GC, and
   /// `namespace` is nil if the pod's network namespace no longer exists.
-  public func environment(
+  public func environmentVariables(
     _ command: Command, for attachment: PodAttachment?, namespace: String?
   ) -> [String] {
     let common = ["CNI_COMMAND=\(command.rawValue)", "CNI_PATH=\(searchPath)"]
@@ -177,8 +177,8 @@ public struct CNIChain: Equatable, Sendable {
     // Earlier releases did not record whether the configuration allows CHECK.
     disablesCheck = file.value["disableCheck"] != false
     disablesGC = file.value["disableGC"] == true
-    plugins = try file["plugins"].required().list().map { plugin throws(PodFileError) in
-      try plugin.read("a plugin") { Plugin($0) }
+    plugins = try file["plugins"].requirePresent().list().map { plugin throws(PodFileError) in
+      try plugin.convertValue("a plugin") { Plugin($0) }
     }
   }
 }

@@ -2,8 +2,8 @@ public import Base
 import JSON
 
 /// The state that Keelson's CNI plugin stores for one attachment, so that DEL and GC can undo ADD.
-public struct CNIRecord: Equatable, Sendable {
-  public let attachment: CNIRequest.Attachment
+public struct CNIAttachmentRecord: Equatable, Sendable {
+  public let attachment: CNIRequest.AttachmentKey
   /// The host's end of the container's veth pair.
   public let link: PodLink
   /// The addresses that the `bridge` plugin assigned. Empty in the mode `routed`.
@@ -11,7 +11,7 @@ public struct CNIRecord: Equatable, Sendable {
 
   private static let format = "keelson.cni-record/1"
 
-  public init(_ attachment: CNIRequest.Attachment, link: PodLink, addresses: [IPAddress] = []) {
+  public init(_ attachment: CNIRequest.AttachmentKey, link: PodLink, addresses: [IPAddress] = []) {
     self.attachment = attachment
     self.link = link
     self.addresses = addresses
@@ -29,13 +29,13 @@ public struct CNIRecord: Equatable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
-    let attachment = CNIRequest.Attachment(
+    let attachment = CNIRequest.AttachmentKey(
       containerID: try file["containerID"].string(), interfaceName: try file["ifname"].string())
     let name = try file["link"].string()
     guard CNIRequest.isInterfaceName(name) else { throw .invalid(field: "link") }
-    let ports = try file["ports"].required().list().map(PortMapping.init(file:))
-    let addresses = try file["addresses"].required().list().map { entry throws(PodFileError) in
-      try entry.read("an IP address") { IPAddress($0.string ?? "") }
+    let ports = try file["ports"].requirePresent().list().map(PortMapping.init(file:))
+    let addresses = try file["addresses"].requirePresent().list().map { entry throws(PodFileError) in
+      try entry.convertValue("an IP address") { IPAddress($0.string ?? "") }
     }
     self.init(
       attachment, link: PodLink(name: name, podInterface: attachment.interfaceName, ports: ports),

@@ -25,7 +25,7 @@ public struct CNIError: Error, Equatable, Sendable {
   }
 
   /// Returns the response to the request whose standard input was `input`.
-  public func response(to input: Bytes) -> Bytes {
+  public func encodeResponse(to input: Bytes) -> Bytes {
     let value: JSONValue = [
       "cniVersion": CNIRequest.version(in: input), "code": .number(JSONNumber(code.rawValue)),
       "msg": .string(message),
@@ -41,7 +41,7 @@ public struct CNIRequest: Sendable {
   public let network: String
   public let dataDirectory: String
   /// Empty for STATUS and GC.
-  public let attachment: Attachment
+  public let attachment: AttachmentKey
   /// The path of the container's network namespace. Required only for ADD and CHECK.
   public let namespace: String
   let version: String
@@ -55,7 +55,7 @@ public struct CNIRequest: Sendable {
   }
 
   /// The key of one interface of one container.
-  public struct Attachment: Hashable, Sendable {
+  public struct AttachmentKey: Hashable, Sendable {
     public let containerID: String
     public let interfaceName: String
   }
@@ -97,26 +97,26 @@ public struct CNIRequest: Sendable {
       throw CNIError(.undecodable, "the network configuration is not valid JSON: \(error)")
     }
     let version = configuration["cniVersion"]?.string ?? ""
-    let supported = Self.versions.filter(command.exists(in:))
+    let supported = Self.versions.filter(command.isSupported(in:))
     guard supported.contains(version) else {
       throw CNIError(
         .incompatibleVersion,
         "\(command.rawValue) requires one of these values of cniVersion: "
           + supported.joined(separator: ", "))
     }
-    guard let name = configuration["name"]?.string, Self.isName(name, bytesMax: 255) else {
-      throw Self.invalid("name", "letters, digits, '_', '.' and '-'")
+    guard let name = configuration["name"]?.string, Self.isValidName(name, bytesMax: 255) else {
+      throw Self.invalidFieldError("name", "letters, digits, '_', '.' and '-'")
     }
     guard let mode = (configuration["mode"] ?? "routed").string.flatMap(Mode.init) else {
-      throw Self.invalid("mode", "routed or arp-suppression")
+      throw Self.invalidFieldError("mode", "routed or arp-suppression")
     }
     guard let directory = (configuration["dataDir"] ?? "/run/cni/keelson").string,
       directory.utf8.first == UInt8(ascii: "/"), !directory.utf8.contains(0)
-    else { throw Self.invalid("dataDir", "an absolute path") }
-    var attachment = Attachment(containerID: "", interfaceName: "")
+    else { throw Self.invalidFieldError("dataDir", "an absolute path") }
+    var attachment = AttachmentKey(containerID: "", interfaceName: "")
     if command != .status, command != .collectGarbage {
-      attachment = Attachment(
-        containerID: try variable("CNI_CONTAINERID") { Self.isName($0, bytesMax: 1024) },
+      attachment = AttachmentKey(
+        containerID: try variable("CNI_CONTAINERID") { Self.isValidName($0, bytesMax: 1024) },
         interfaceName: try variable("CNI_IFNAME", isValid: Self.isInterfaceName))
     }
     let needsNamespace = command == .add || command == .check
@@ -127,9 +127,9 @@ public struct CNIRequest: Sendable {
   }
 
   /// Returns the attachments that GC must keep.
-  public func validAttachments() throws(CNIError) -> Set<Attachment> {
+  public func validAttachments() throws(CNIError) -> Set<AttachmentKey> {
     let key = CNIChain.validAttachmentsKey
-    let failure = Self.invalid(key, "a list of objects with containerID and ifname")
+    let failure = Self.invalidFieldError(key, "a list of objects with containerID and ifname")
     // Go encodes an empty list as null.
     guard let value = configuration[key], let entries = value.isNull ? [] : value.array else {
       throw failure
@@ -139,22 +139,22 @@ public struct CNIRequest: Sendable {
         guard let id = entry["containerID"]?.string, let name = entry["ifname"]?.string else {
           throw failure
         }
-        return Attachment(containerID: id, interfaceName: name)
+        return AttachmentKey(containerID: id, interfaceName: name)
       })
   }
 
   /// Returns the settings for the mode `routed`.
-  public func settings() throws(CNIError) -> NetworkSettings {
+  public func parseNetworkSettings() throws(CNIError) -> NetworkSettings {
     let offered = configuration["runtimeConfig"]?["ipRanges"]?.array?.map {
       $0[0]?["subnet"] ?? .null
     }
-    let pods = try ranges("podCIDRs", default: offered ?? [])
+    let pods = try parseIPRanges("podCIDRs", default: offered ?? [])
     guard let podRange = pods.first(of: .v4)?.ipv4, Set(pods.map(\.family)).count == pods.count
     else {
-      throw Self.invalid(
+      throw Self.invalidFieldError(
         "podCIDRs", "one IPv4 range and at most one IPv6 range, or enable the capability ipRanges")
     }
-    let (cluster, services) = (try ranges("clusterCIDRs"), try ranges("serviceCIDRs"))
+    let (cluster, services) = (try parseIPRanges("clusterCIDRs"), try parseIPRanges("serviceCIDRs"))
     var settings = NetworkSettings()
     settings.podRange = podRange
     settings.clusterRange = cluster.first(of: .v4)?.ipv4 ?? podRange
@@ -162,18 +162,18 @@ public struct CNIRequest: Sendable {
     // No Service has the unspecified address.
     let noServices = IPRange(only: IPAddress(.v6, bits: 0))
     settings.ipv6 = pods.first(of: .v6).map {
-      FamilyNetwork(
+      IPFamilyNetwork(
         podRange: $0, clusterRange: cluster.first(of: .v6) ?? $0,
         serviceRange: services.first(of: .v6) ?? noServices)
     }
-    settings.unmasqueradedRanges = try ranges("nonMasqueradeCIDRs")
+    settings.unmasqueradedRanges = try parseIPRanges("nonMasqueradeCIDRs")
     guard let overlay = (configuration["overlay"] ?? "none").string.flatMap(OverlayMode.init) else {
-      throw Self.invalid("overlay", "the value of the proxy's --overlay flag")
+      throw Self.invalidFieldError("overlay", "the value of the proxy's --overlay flag")
     }
     settings.overlay = overlay
     if configuration["mtu"] != nil || overlay != .hostRoutes {
       guard let mtu = configuration["mtu"]?.int64, (68...65535).contains(mtu) else {
-        throw Self.invalid("mtu", "a number from 68 to 65535; it is required with an overlay")
+        throw Self.invalidFieldError("mtu", "a number from 68 to 65535; it is required with an overlay")
       }
       settings.podMTU = UInt32(mtu)
     }
@@ -181,14 +181,14 @@ public struct CNIRequest: Sendable {
   }
 
   /// Returns the argument of the capability `portMappings`.
-  public func ports() throws(CNIError) -> [PortMapping] {
+  public func parsePortMappings() throws(CNIError) -> [PortMapping] {
     try (configuration["runtimeConfig"]?["portMappings"]?.array ?? []).map {
       entry throws(CNIError) in
       let ports = ["hostPort", "containerPort"].compactMap { entry[$0]?.int64 }
         .compactMap { UInt16(exactly: $0) }.filter { $0 > 0 }
       let name = entry["protocol"]?.string?.lowercased() ?? "tcp"
       guard ports.count == 2, let transport = PortMapping.Transport(rawValue: name) else {
-        throw Self.invalid("portMappings", "ports from 1 to 65535, and tcp, udp or sctp")
+        throw Self.invalidFieldError("portMappings", "ports from 1 to 65535, and tcp, udp or sctp")
       }
       let address = entry["hostIP"]?.string ?? ""
       return PortMapping(
@@ -197,27 +197,27 @@ public struct CNIRequest: Sendable {
     }
   }
 
-  private func ranges(_ key: String, default values: [JSONValue] = []) throws(CNIError) -> [IPRange]
+  private func parseIPRanges(_ key: String, default values: [JSONValue] = []) throws(CNIError) -> [IPRange]
   {
     let entries = (configuration[key] ?? .array(values)).array
     let ranges = (entries ?? []).compactMap { IPRange($0.string ?? "") }
     guard ranges.count == entries?.count else {
-      throw Self.invalid(key, "a list of CIDR ranges, such as [\"10.244.0.0/24\"]")
+      throw Self.invalidFieldError(key, "a list of CIDR ranges, such as [\"10.244.0.0/24\"]")
     }
     return ranges
   }
 
-  static func invalid(_ field: String, _ expected: String) -> CNIError {
+  static func invalidFieldError(_ field: String, _ expected: String) -> CNIError {
     CNIError(
       .invalidConfiguration, "invalid \"\(field)\" in the CNI configuration: specify \(expected)")
   }
 
   /// Whether `text` has the syntax of network names and container IDs, which is safe in paths and
   /// in nftables rules.
-  static func isName(_ text: String, bytesMax: Int) -> Bool {
+  static func isValidName(_ text: String, bytesMax: Int) -> Bool {
     text.utf8.first.map(\.isLetterOrDigit) == true && text.utf8.count <= bytesMax
       && text.utf8.allSatisfy { $0.isLetterOrDigit || "_.-".utf8.contains($0) }
   }
 
-  static func isInterfaceName(_ text: String) -> Bool { isName(text, bytesMax: 15) }
+  static func isInterfaceName(_ text: String) -> Bool { isValidName(text, bytesMax: 15) }
 }

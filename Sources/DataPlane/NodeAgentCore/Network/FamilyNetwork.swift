@@ -1,7 +1,7 @@
 public import Base
 
 /// A node's address ranges for one IP family.
-public struct FamilyNetwork: Hashable, Sendable {
+public struct IPFamilyNetwork: Hashable, Sendable {
   /// The addresses of this node's pods.
   public var podRange: IPRange
   /// The addresses of all nodes' pods.

@@ -3,7 +3,7 @@ import JSON
 
 /// The result of connecting one pod, in the format of a CNI result (CNI specification 1.1, section
 /// 5). The built-in network uses the same format.
-public struct NetworkResult: Equatable, Sendable {
+public struct PodNetworkResult: Equatable, Sendable {
   let json: JSONValue
 
   public init(addresses: [IPAddress]) {
@@ -23,7 +23,7 @@ public struct NetworkResult: Equatable, Sendable {
 
   /// The addresses for the pod's status: at most one of each family, IPv4 first.
   public var addresses: [String] {
-    let listed = (json["ips"]?.array ?? []).filter(isOnPodEnd).map { $0["address"] }
+    let listed = (json["ips"]?.array ?? []).filter(isOnPodInterface).map { $0["address"] }
     // Results before version 0.3 have one member for each family.
     let all = (listed + [json["ip4"]?["ip"], json["ip6"]?["ip"]])
       .compactMap { $0?.string?.split(byte: "/").first.map(String.init) }
@@ -31,7 +31,7 @@ public struct NetworkResult: Equatable, Sendable {
       .compactMap { $0 }
   }
 
-  private func isOnPodEnd(_ entry: JSONValue) -> Bool {
+  private func isOnPodInterface(_ entry: JSONValue) -> Bool {
     guard let index = entry["interface"]?.int64, let interfaces = json["interfaces"]?.array,
       interfaces.indices.contains(Int(index))
     else { return true }

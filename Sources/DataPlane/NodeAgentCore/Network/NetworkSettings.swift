@@ -14,7 +14,7 @@ public struct NetworkSettings: Hashable, Sendable {
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPv4Address?
   /// The corresponding IPv6 ranges; nil unless the node is dual-stack.
-  public var ipv6: FamilyNetwork?
+  public var ipv6: IPFamilyNetwork?
   public var overlay = OverlayMode.hostRoutes
   /// The MTU of new pods; nil to derive it from the host's routes.
   public var podMTU: UInt32?
@@ -40,8 +40,8 @@ public struct NetworkSettings: Hashable, Sendable {
   public init() {}
 
   /// The addresses of each family that the node has, IPv4 first.
-  public var families: [FamilyNetwork] {
-    let ipv4 = FamilyNetwork(
+  public var families: [IPFamilyNetwork] {
+    let ipv4 = IPFamilyNetwork(
       podRange: IPRange(podRange), clusterRange: IPRange(clusterRange),
       serviceRange: IPRange(serviceRange), nodeAddress: nodeAddress.map(IPAddress.v4))
     return [ipv4, ipv6].compactMap(\.self)
@@ -50,7 +50,7 @@ public struct NetworkSettings: Hashable, Sendable {
   /// Returns the kubelet's reason if the node rejects a pod because of its sysctls, or else nil.
   public func admissionFailure(of spec: SandboxSpec) -> PodFailure? {
     for sysctl in spec.sysctls {
-      guard let violation = sysctl.violation(in: spec, allowing: allowedUnsafeSysctls) else {
+      guard let violation = sysctl.forbiddenReason(in: spec, allowing: allowedUnsafeSysctls) else {
         continue
       }
       return PodFailure(

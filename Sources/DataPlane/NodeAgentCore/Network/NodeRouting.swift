@@ -32,14 +32,14 @@ public struct NodeRouting: Hashable, Sendable {
   /// A pod may send only from its own address, and never to the host's loopback addresses, which a
   /// host port makes routable on the pod's link. Traffic that leaves the cluster is masqueraded
   /// with a random port, because two pods that raced for the same port would lose a packet.
-  public func rules(_ settings: NetworkSettings) -> String {
+  public func nftScript(_ settings: NetworkSettings) -> String {
     let pods = "\"\(PodLink.namePrefix)*\""
     let (family, ip) = (range.family, range.family.nftName)
     let outside = (settings.families.map(\.clusterRange) + settings.unmasqueradedRanges)
       .filter { $0.family == family }.map { "\(ip) daddr != \($0)" }.joined(separator: " ")
-    let encryption = encryptionGuard(
+    let encryption = dropUnencryptedChains(
       settings, inbound: "iifname \(pods) accept", outbound: "oifname \(pods) accept")
-    return NFTScript.replacing(
+    return NFTScript.replaceTableScript(
       table, family,
       with: """
         chain guard {
@@ -47,7 +47,7 @@ public struct NodeRouting: Hashable, Sendable {
           iifname != \(pods) accept
           \(family == .v4 ? "ip daddr 127.0.0.0/8 drop" : Self.linkLocalGuard)
           fib saddr . iif oif missing drop
-          \(Self.encapsulationGuard(settings.overlay))
+          \(Self.dropEncapsulatedRule(settings.overlay))
         }
         chain leaving {
           type nat hook postrouting priority srcnat
@@ -60,7 +60,7 @@ public struct NodeRouting: Hashable, Sendable {
 
   /// Returns a rule that drops packets that a pod has encapsulated itself, because their inner
   /// source address could be forged.
-  private static func encapsulationGuard(_ overlay: OverlayMode) -> String {
+  private static func dropEncapsulatedRule(_ overlay: OverlayMode) -> String {
     switch overlay {
     case .hostRoutes, .wireguard: ""
     // The VNI is the 24 bits at bit 96 of the UDP packet.
@@ -74,9 +74,9 @@ public struct NodeRouting: Hashable, Sendable {
   public func pluginEncryptionRules(_ settings: NetworkSettings) -> String {
     let ip = range.family.nftName
     let neighborDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n  "
-    return NFTScript.replacing(
+    return NFTScript.replaceTableScript(
       table, range.family,
-      with: encryptionGuard(
+      with: dropUnencryptedChains(
         settings,
         inbound: (range.family == .v6 ? neighborDiscovery : "")
           + "\(ip) saddr \(range) fib saddr . iif oif exists accept",
@@ -86,7 +86,7 @@ public struct NodeRouting: Hashable, Sendable {
   /// Returns chains that drop unencrypted pod traffic from and to other hosts. They apply even
   /// before the proxy has added its routes, and if another route takes precedence. `inbound` and
   /// `outbound` are rules that accept the traffic of this node's pods.
-  private func encryptionGuard(_ settings: NetworkSettings, inbound: String, outbound: String)
+  private func dropUnencryptedChains(_ settings: NetworkSettings, inbound: String, outbound: String)
     -> String
   {
     let ip = range.family.nftName

@@ -4,7 +4,7 @@ import JSON
 /// The record of how a pod is connected to the network. It is written before the host is changed,
 /// and contains everything needed to undo the changes, even if the node's settings change later.
 public struct PodAttachment: Equatable, Sendable {
-  public let pod: PodName
+  public let pod: PodIdentity
   public let sandboxID: String
   public let ports: [PortMapping]
   /// Nil if the node uses the built-in network.
@@ -33,11 +33,11 @@ public struct PodAttachment: Equatable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
-    pod = PodName(
+    pod = PodIdentity(
       namespace: try file["namespace"].string(), name: try file["name"].string(),
       uid: try file["uid"].string())
     sandboxID = try file["sandbox"].string()
-    ports = try file["ports"].required().list().map(PortMapping.init(file:))
-    chain = try file.optional("chain").map(CNIChain.init(file:))
+    ports = try file["ports"].requirePresent().list().map(PortMapping.init(file:))
+    chain = try file.optionalMember("chain").map(CNIChain.init(file:))
   }
 }

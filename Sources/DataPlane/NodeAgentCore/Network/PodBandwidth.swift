@@ -17,13 +17,13 @@ public struct PodBandwidth: Hashable, Sendable {
 
   init(annotations: StringMap) {
     for direction in Self.directions {
-      values[direction] = annotations[Self.annotation(direction)]
+      values[direction] = annotations[Self.annotationKey(direction)]
     }
   }
 
   public var isEmpty: Bool { values.isEmpty }
 
-  private static func annotation(_ direction: String) -> String {
+  private static func annotationKey(_ direction: String) -> String {
     "kubernetes.io/\(direction)-bandwidth"
   }
 
@@ -34,7 +34,7 @@ public struct PodBandwidth: Hashable, Sendable {
       guard let text = values[direction] else { continue }
       guard let rate = Quantity(text)?.value, Self.bitsPerSecond.contains(rate) else {
         throw HostFailure(
-          "invalid annotation \(Self.annotation(direction)): specify bits per second between 1k "
+          "invalid annotation \(Self.annotationKey(direction)): specify bits per second between 1k "
             + "and 1P, such as 10M")
       }
       let burst = min(max(rate / 10, Self.burstBits.lowerBound), Self.burstBits.upperBound)

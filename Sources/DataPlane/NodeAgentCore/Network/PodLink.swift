@@ -43,7 +43,7 @@ public struct PodLink: Equatable, Sendable {
   }
 
   /// Returns the host's address on every pod's link: 169.254.1.1 or fe80::1.
-  public static func gateway(_ family: IPFamily) -> IPAddress {
+  public static func gatewayAddress(_ family: IPFamily) -> IPAddress {
     family == .v4 ? IPAddress(.v4, bits: 0xA9FE_0101) : .linkLocal(1)
   }
 
@@ -60,15 +60,15 @@ public struct PodLink: Equatable, Sendable {
   /// A packet for 127.0.0.1 is forwarded only if the host sent it. Source addresses are preserved,
   /// except the two for which the pod's reply would bypass the host: a loopback address, and its
   /// own. Under IPVS, Service addresses are local to the host, but they have no host ports.
-  public func portRules(podAddress: IPAddress, serviceRange: IPRange) -> String {
+  public func hostPortScript(podAddress: IPAddress, serviceRange: IPRange) -> String {
     let (family, ip) = (podAddress.family, podAddress.family.nftName)
     let translations = ports.compactMap { port in
-      Self.match(port, family).map { "\($0) dnat to \(IPEndpoint(podAddress, port: port.podPort))" }
+      Self.nftMatchExpression(port, family).map { "\($0) dnat to \(IPEndpoint(podAddress, port: port.podPort))" }
     }
     // IPv6 cannot route its loopback address to a pod.
     let (loopback, routable) = family == .v4 ? ("127.0.0.0/8", "") : ("::1", "ip6 daddr != ::1 ")
-    let sourceNAT = family == .v4 ? "snat to \(Self.gateway(.v4))" : "masquerade"
-    return NFTScript.replacing(
+    let sourceNAT = family == .v4 ? "snat to \(Self.gatewayAddress(.v4))" : "masquerade"
+    return NFTScript.replaceTableScript(
       table, family,
       with: """
         chain ports {
@@ -91,8 +91,8 @@ public struct PodLink: Equatable, Sendable {
   }
 
   /// Throws if a port's `hostIP` is not an address in one of the pod's IP families.
-  public func checkPorts(for families: [IPFamily]) throws(HostFailure) {
-    for port in ports where families.allSatisfy({ Self.match(port, $0) == nil }) {
+  public func checkHostPortAddresses(for families: [IPFamily]) throws(HostFailure) {
+    for port in ports where families.allSatisfy({ Self.nftMatchExpression(port, $0) == nil }) {
       let familyNames = families.map(\.description).joined(separator: " or ")
       throw HostFailure(
         "cannot open host port \(port.hostPort): its hostIP \(port.hostAddress) is not a "
@@ -100,7 +100,7 @@ public struct PodLink: Equatable, Sendable {
     }
   }
 
-  private static func match(_ port: PortMapping, _ family: IPFamily) -> String? {
+  private static func nftMatchExpression(_ port: PortMapping, _ family: IPFamily) -> String? {
     let match = "\(port.transport.rawValue) dport \(port.hostPort)"
     if port.hostAddress.isEmpty { return match }
     // The API server does not validate this string, so it is parsed and never passed to nft

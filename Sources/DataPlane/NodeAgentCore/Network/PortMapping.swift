@@ -27,13 +27,13 @@ public struct PortMapping: Hashable, Sendable {
 
 extension PortMapping {
   /// Reads the host ports of regular containers and sidecars, which the scheduler has reserved.
-  static func all(in spec: PodReader) throws(PodError) -> [PortMapping] {
+  static func parseHostPorts(in spec: PodReader) throws(PodError) -> [PortMapping] {
     let containers =
       try spec["containers"].list()
       + spec["initContainers"].list().filter { CoreV1.Container($0).isSidecar }
     var mappings: [PortMapping] = []
     for container in containers {
-      for port in try container["ports"].list() where try port["hostPort"].count() ?? 0 > 0 {
+      for port in try container["ports"].list() where try port["hostPort"].nonNegativeInt() ?? 0 > 0 {
         mappings.append(try PortMapping(port))
       }
     }
@@ -42,14 +42,14 @@ extension PortMapping {
 
   private init(_ port: PodReader) throws(PodError) {
     func number(_ name: String) throws(PodError) -> UInt16 {
-      guard let number = UInt16(exactly: try port[name].count() ?? 0), number > 0 else {
-        throw port[name].expected("a port from 1 to 65535")
+      guard let number = UInt16(exactly: try port[name].nonNegativeInt() ?? 0), number > 0 else {
+        throw port[name].expectationError("a port from 1 to 65535")
       }
       return number
     }
-    guard let transport = Transport(rawValue: try port["protocol"].text()?.lowercased() ?? "tcp")
-    else { throw port["protocol"].expected("TCP, UDP or SCTP") }
-    let address = try port["hostIP"].text() ?? ""
+    guard let transport = Transport(rawValue: try port["protocol"].optionalText()?.lowercased() ?? "tcp")
+    else { throw port["protocol"].expectationError("TCP, UDP or SCTP") }
+    let address = try port["hostIP"].optionalText() ?? ""
     self.init(
       transport: transport, hostAddress: address == "0.0.0.0" ? "" : address,
       hostPort: try number("hostPort"), podPort: try number("containerPort"))
@@ -68,7 +68,7 @@ extension PortMapping {
 
   init(file: StateFileReader) throws(PodFileError) {
     self.init(
-      transport: try file["protocol"].enumCase(), hostAddress: try file["hostIP"].string(),
+      transport: try file["protocol"].readEnumCase(), hostAddress: try file["hostIP"].string(),
       hostPort: try file["hostPort"].integer(), podPort: try file["containerPort"].integer())
   }
 }

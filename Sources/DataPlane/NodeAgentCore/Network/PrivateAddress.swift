@@ -3,7 +3,7 @@ import Objects
 
 /// A pod's request for an address in a private subnet. Such a subnet connects only the pods of one
 /// namespace on one node, so any pod can choose any address.
-public struct PrivateAddress: Hashable, Sendable {
+public struct PrivateAddressRequest: Hashable, Sendable {
   public let subnet: IPRange
   /// The requested address, or nil for any free one.
   public let fixed: IPAddress?
@@ -18,12 +18,12 @@ public struct PrivateAddress: Hashable, Sendable {
       subnet.podAddresses(after: nil).lazy.filter { !reserved.contains($0) }.prefix(1024))
   }
 
-  static func all(in annotations: StringMap) throws(PodError) -> [PrivateAddress] {
-    func entries(_ key: String) -> [Substring] { annotations[key]?.split(byte: " ") ?? [] }
+  static func parseRequests(in annotations: StringMap) throws(PodError) -> [PrivateAddressRequest] {
+    func annotationEntries(_ key: String) -> [Substring] { annotations[key]?.split(byte: " ") ?? [] }
     let reserved = Set(
-      entries(ContainerControl.reservedAddressesAnnotation).compactMap { IPAddress(String($0)) })
-    var all: [PrivateAddress] = []
-    for entry in entries(ContainerControl.privateAddressesAnnotation) {
+      annotationEntries(ContainerControl.reservedAddressesAnnotation).compactMap { IPAddress(String($0)) })
+    var all: [PrivateAddressRequest] = []
+    for entry in annotationEntries(ContainerControl.privateAddressesAnnotation) {
       guard all.count < countMax, let (text, suffix) = entry.split(atFirst: "/"),
         let address = IPAddress(String(text)), let length = UInt8(suffix),
         (1..<address.family.addressBits).contains(length),
@@ -35,7 +35,7 @@ public struct PrivateAddress: Hashable, Sendable {
           expected: "up to \(countMax) addresses in different subnets, such as 172.20.0.2/24")
       }
       all.append(
-        PrivateAddress(
+        PrivateAddressRequest(
           subnet: subnet, fixed: address == subnet.first ? nil : address, reserved: reserved))
     }
     return all

@@ -4,17 +4,17 @@ public import JSON
 
 /// Computes a container's config.json (OCI runtime specification 1.0.2) from the pod's spec and the
 /// host's properties.
-public struct BundlePlan: Sendable {
+public struct OCIBundlePlan: Sendable {
   private let spec: ContainerSpec
   private let container: OCIContainer
   private let sandbox: Sandbox
-  private let host: ContainerHost
+  private let host: ContainerHostProperties
   public var qosClass = PodResources.QoSClass.bestEffort
   public var accounts = ImageAccounts()
   public var seccomp: SeccompProfile?
   public var volumes: [BindMount] = []
   /// The block volumes, and the devices from plugins.
-  public var devices: [ContainerHost.Device] = []
+  public var devices: [ContainerHostProperties.Device] = []
   /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
   /// The path of a PID namespace to join; nil for a new one, or for the host's.
@@ -22,7 +22,7 @@ public struct BundlePlan: Sendable {
 
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHost) {
+  public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHostProperties) {
     guard let container = spec.oci else { preconditionFailure("a host's process has no bundle") }
     self.spec = spec
     self.container = container
@@ -34,9 +34,9 @@ public struct BundlePlan: Sendable {
   /// The root and the kernel's directories are omitted. Parents come first.
   public var imageVolumes: [String] {
     let paths = container.image.volumes.compactMap { path -> String? in
-      let parts = VolumePath.parts(path)
+      let parts = VolumePath.components(path)
       guard let first = parts.first, !parts.contains(".."), !path.utf8.contains(0),
-        !["dev", "proc", "sys"].contains(first), !volumes.contains(where: { $0.covers(path) })
+        !["dev", "proc", "sys"].contains(first), !volumes.contains(where: { $0.coversPath(path) })
       else { return nil }
       return "/" + parts.joined(separator: "/")
     }
@@ -45,13 +45,13 @@ public struct BundlePlan: Sendable {
 
   /// Returns the process settings. Throws if the user is not in the image, or if the host cannot
   /// enforce the container's confinement.
-  public func process() throws(HostFailure) -> ContainerProcess {
+  public func makeContainerProcess() throws(HostFailure) -> ContainerProcessSettings {
     let security = container.security
-    var user = try accounts.user(for: security, imageUser: container.image.user)
+    var user = try accounts.resolveUser(for: security, imageUser: container.image.user)
     // CDI ignores the group 0.
     var added = security.otherGroups + container.edits.groups.filter { $0 != 0 }
     if security.mergesImageGroups {
-      added += try Set(container.options.groupNames).sorted().map(accounts.group(named:))
+      added += try Set(container.options.groupNames).sorted().map(accounts.groupID(named:))
     }
     user.groups = Set(user.groups + added).sorted()
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
@@ -61,7 +61,7 @@ public struct BundlePlan: Sendable {
     }
     // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
     if security.seccomp == .localhost(SeccompProfile.buildsName),
-      sandbox.users == nil || !security.capabilities.has("SETUID")
+      sandbox.users == nil || !security.capabilities.containsCapability("SETUID")
     {
       let missing =
         sandbox.users == nil
@@ -70,13 +70,13 @@ public struct BundlePlan: Sendable {
     }
     let defaults = [
       EnvironmentVariable("PATH", Self.defaultPath),
-      EnvironmentVariable("HOME", accounts.home(of: user)),
+      EnvironmentVariable("HOME", accounts.homeDirectory(of: user)),
     ]
     let missing = defaults.filter { variable in
       !spec.environment.contains { $0.name == variable.name }
     }
     let directory = spec.workingDirectory ?? "/"
-    return ContainerProcess(
+    return ContainerProcessSettings(
       user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
       directory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory,
       capabilities: security.capabilities.intersection(host.capabilities),
@@ -85,13 +85,13 @@ public struct BundlePlan: Sendable {
         qosClass,
         requestedBytes: (container.resources.requests.memoryBytes ?? 0)
           &+ container.sharedMemoryBytes),
-      appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
+      appArmorProfile: try host.modules.resolveAppArmorProfile(for: security), hasSeccompFilter: seccomp != nil,
       hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
   /// Returns the complete config.json. It sets no host name, which would change the pod's shared
   /// one.
-  public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
+  public func makeConfigJSON(_ process: ContainerProcessSettings, root: String, cgroup: String) -> JSONValue
   {
     let security = container.security
     let mounts = ContainerMounts(
@@ -100,14 +100,14 @@ public struct BundlePlan: Sendable {
       [["containerID": 0, "hostID": .integer(users.firstHostID), "size": .integer(users.count)]]
     }
     var resources = CgroupValues(container.resources)
-      .members(host.cgroups, hasSwapAccounting: host.hasSwapAccounting)
+      .ociResourceFields(host.cgroups, hasSwapAccounting: host.hasSwapAccounting)
     // The runtime itself allows /dev/null and the other standard devices.
     resources["devices"] = .array(
       [["allow": .bool(security.isPrivileged), "access": "rwm"]]
         + (security.isPrivileged ? [] : devices.map(\.rule)))
     let paths = Set(devices.map(\.path))
     let hostDevices = security.isPrivileged ? host.devices.filter { !paths.contains($0.path) } : []
-    let linux = JSONValue.compactObject([
+    let linux = JSONValue.objectOmittingNils([
       "namespaces": namespaces, "uidMappings": mapping, "gidMappings": mapping,
       "cgroupsPath": .string(cgroup), "resources": .object(resources),
       "devices": .array((hostDevices + devices).map(\.json)),
@@ -116,9 +116,9 @@ public struct BundlePlan: Sendable {
       "rootfsPropagation": mounts.rootPropagation.map { .string($0) },
       "seccomp": seccomp?.json(architecture: host.architecture, capabilities: process.capabilities),
     ])
-    return .compactObject([
+    return .objectOmittingNils([
       "ociVersion": "1.0.2",
-      "process": process.json(spec.arguments, isTerminal: container.console.isTerminal),
+      "process": process.ociProcessJSON(spec.arguments, isTerminal: container.console.isTerminal),
       "root": ["path": .string(root), "readonly": .bool(security.isRootReadOnly)],
       "mounts": .array((mounts.json.array ?? []) + container.edits.runtimeMounts),
       "hooks": container.edits.runtimeHooks, "linux": linux,
@@ -137,7 +137,7 @@ public struct BundlePlan: Sendable {
     if host.cgroups == .v2, !container.security.isPrivileged { all.append(("cgroup", nil)) }
     return .array(
       all.map { type, path in
-        .compactObject(["type": .string(type), "path": path.map { .string($0) }])
+        .objectOmittingNils(["type": .string(type), "path": path.map { .string($0) }])
       })
   }
 }

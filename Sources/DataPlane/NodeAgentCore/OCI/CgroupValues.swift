@@ -19,7 +19,7 @@ public struct CgroupValues: Equatable, Sendable {
   private static let sharesRange: ClosedRange<Int64> = 2...262_144
   private static let quotaRange: ClosedRange<Int64> = 1000...(1 << 44) - 1
 
-  public struct Setting: Equatable, Sendable {
+  public struct FileSetting: Equatable, Sendable {
     public let file: String
     public let text: String
 
@@ -29,8 +29,8 @@ public struct CgroupValues: Equatable, Sendable {
     }
 
     /// The limit on processes and threads, which is the same file in both cgroup versions.
-    public static func pidLimit(_ limit: Int64?) -> Setting {
-      Setting("pids.max", limit.map { "\($0)" } ?? "max")
+    public static func pidLimit(_ limit: Int64?) -> FileSetting {
+      FileSetting("pids.max", limit.map { "\($0)" } ?? "max")
     }
   }
 
@@ -49,72 +49,72 @@ public struct CgroupValues: Equatable, Sendable {
   /// Parses a cgroup's current limits from the contents of its `quotaFile` and `memoryFile`.
   public init(quota: String, memory: String) {
     // Both `max` and -1 mean no limit.
-    func limit(_ text: String) -> Int64? { Int64(text.prefix { $0.isNumber }) }
+    func parseLimit(_ text: String) -> Int64? { Int64(text.prefix { $0.isNumber }) }
     shares = Self.sharesRange.lowerBound
-    quotaMicroseconds = limit(quota)
-    memoryBytes = limit(memory)
+    quotaMicroseconds = parseLimit(quota)
+    memoryBytes = parseLimit(memory)
   }
 
   /// Returns these values with each limit raised to the other's, if that is higher.
-  public func widened(to other: CgroupValues) -> CgroupValues {
-    func wider(_ one: Int64?, _ other: Int64?) -> Int64? {
+  public func withLimitsRaised(to other: CgroupValues) -> CgroupValues {
+    func higherLimit(_ one: Int64?, _ other: Int64?) -> Int64? {
       guard let one, let other else { return nil }
       return max(one, other)
     }
     var values = self
-    values.quotaMicroseconds = wider(quotaMicroseconds, other.quotaMicroseconds)
-    values.memoryBytes = wider(memoryBytes, other.memoryBytes)
+    values.quotaMicroseconds = higherLimit(quotaMicroseconds, other.quotaMicroseconds)
+    values.memoryBytes = higherLimit(memoryBytes, other.memoryBytes)
     return values
   }
 
   /// Returns only the settings for the specified limits, without shares or swap, as used for host
   /// processes.
-  public func limitSettings(_ version: CgroupVersion) -> [Setting] {
-    (memoryBytes == nil ? [] : [memory(version)])
-      + (quotaMicroseconds == nil ? [] : [quota(version)])
+  public func limitSettings(_ version: CgroupVersion) -> [FileSetting] {
+    (memoryBytes == nil ? [] : [memoryLimitSetting(version)])
+      + (quotaMicroseconds == nil ? [] : [cpuQuotaSetting(version)])
   }
 
   /// Returns all settings, in an order that the kernel accepts for a cgroup whose memory limit is
   /// `oldMemoryBytes`. Memory comes first, because only it can be rejected, and then nothing has
   /// changed.
-  public func settings(
+  public func orderedSettings(
     _ version: CgroupVersion, hasSwapAccounting: Bool, oldMemoryBytes: Int64? = nil
-  ) -> [Setting] {
-    var settings = [memory(version)]
+  ) -> [FileSetting] {
+    var settings = [memoryLimitSetting(version)]
     switch version {
     case .v1:
-      if hasSwapAccounting { settings.append(Setting(version.swapFile, "\(memoryBytes ?? -1)")) }
+      if hasSwapAccounting { settings.append(FileSetting(version.swapFile, "\(memoryBytes ?? -1)")) }
       // The limit for memory plus swap must never be below the memory limit.
       if memoryBytes ?? .max > oldMemoryBytes ?? .max { settings.reverse() }
     case .v2:
-      if hasSwapAccounting { settings.append(Setting(version.swapFile, "0")) }
+      if hasSwapAccounting { settings.append(FileSetting(version.swapFile, "0")) }
     }
-    return settings + [weight(version), quota(version)]
+    return settings + [cpuWeightSetting(version), cpuQuotaSetting(version)]
   }
 
-  func weight(_ version: CgroupVersion) -> Setting {
+  func cpuWeightSetting(_ version: CgroupVersion) -> FileSetting {
     switch version {
-    case .v1: Setting("cpu.shares", "\(shares)")
+    case .v1: FileSetting("cpu.shares", "\(shares)")
     // Maps the range of shares to the range of weights, 1...10000.
-    case .v2: Setting("cpu.weight", "\(1 + (shares - 2) * 9999 / 262_142)")
+    case .v2: FileSetting("cpu.weight", "\(1 + (shares - 2) * 9999 / 262_142)")
     }
   }
 
   /// The members of `linux.resources` in a container's config.json.
-  func members(_ version: CgroupVersion, hasSwapAccounting: Bool) -> JSONObject {
+  func ociResourceFields(_ version: CgroupVersion, hasSwapAccounting: Bool) -> JSONObject {
     var members = JSONObject()
     switch version {
     case .v1:
       let limit = memoryBytes.map { JSONValue.integer($0) }
-      members["memory"] = .compactObject([
+      members["memory"] = .objectOmittingNils([
         "limit": limit, "swap": hasSwapAccounting ? limit : .none,
       ])
-      members["cpu"] = .compactObject([
+      members["cpu"] = .objectOmittingNils([
         "shares": .integer(shares), "quota": quotaMicroseconds.map { .integer($0) },
       ])
     case .v2:
       var files = JSONObject()
-      for setting in settings(.v2, hasSwapAccounting: hasSwapAccounting) {
+      for setting in orderedSettings(.v2, hasSwapAccounting: hasSwapAccounting) {
         files[setting.file] = .string(setting.text)
       }
       // All processes of a container are OOM-killed together, as in the kubelet.
@@ -124,13 +124,13 @@ public struct CgroupValues: Equatable, Sendable {
     return members
   }
 
-  private func memory(_ version: CgroupVersion) -> Setting {
-    Setting(version.memoryFile, version.text(ofLimit: memoryBytes))
+  private func memoryLimitSetting(_ version: CgroupVersion) -> FileSetting {
+    FileSetting(version.memoryFile, version.text(ofLimit: memoryBytes))
   }
 
   /// The period keeps the kernel's default.
-  private func quota(_ version: CgroupVersion) -> Setting {
-    Setting(version.quotaFile, version.text(ofLimit: quotaMicroseconds))
+  private func cpuQuotaSetting(_ version: CgroupVersion) -> FileSetting {
+    FileSetting(version.quotaFile, version.text(ofLimit: quotaMicroseconds))
   }
 }
 

@@ -1,7 +1,7 @@
 import JSON
 
 /// The host properties that a container's isolation depends on.
-public struct ContainerHost: Sendable {
+public struct ContainerHostProperties: Sendable {
   /// The CPU architecture as named by Go and seccomp profiles, such as `amd64`.
   var architecture: String
   var memoryBytes: Int64
@@ -46,7 +46,7 @@ public struct ContainerHost: Sendable {
   /// Returns the `oom_score_adj` of a container, limited to what this host can set.
   func oomScore(_ qosClass: PodResources.QoSClass, requestedBytes: Int64) -> Int {
     let score = qosClass.oomScore(thousandths: Int(requestedBytes / max(1, memoryBytes / 1000)))
-    return capabilities.has("SYS_RESOURCE") ? score : max(score, ownOOMScore)
+    return capabilities.containsCapability("SYS_RESOURCE") ? score : max(score, ownOOMScore)
   }
 }
 

@@ -17,8 +17,8 @@ struct ContainerMounts {
   ]
 
   /// A volume replaces a sandbox or kernel mount at the same path.
-  init(volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurity) {
-    var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isAt(mount.target) } }
+  init(volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurityContext) {
+    var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isMountedAt(mount.target) } }
     for index in shared.indices where security.isRootReadOnly {
       if shared[index].target.hasPrefix("/etc/") { shared[index].access = .readOnly }
     }
@@ -48,10 +48,10 @@ struct ContainerMounts {
       ("/sys", "sysfs", plain + [access]),
       ("/sys/fs/cgroup", "cgroup", plain + ["relatime", access]),
     ]
-    let visible = kernel.filter { mount in !binds.contains { $0.covers(mount.target) } }
+    let visible = kernel.filter { mount in !binds.contains { $0.coversPath(mount.target) } }
     return .array(
-      visible.map { Self.entry($0.type, at: $0.target, type: $0.type, $0.options) }
-        + binds.map { Self.entry($0.source, at: $0.target, type: "bind", $0.options) })
+      visible.map { Self.makeMountJSON($0.type, at: $0.target, type: $0.type, $0.options) }
+        + binds.map { Self.makeMountJSON($0.source, at: $0.target, type: "bind", $0.options) })
   }
 
   /// The value of `linux.rootfsPropagation`, without which no mount below the root propagates.
@@ -60,7 +60,7 @@ struct ContainerMounts {
       .first { propagation in binds.contains { $0.propagation == propagation } }?.option
   }
 
-  private static func entry(
+  private static func makeMountJSON(
     _ source: String, at target: String, type: String, _ options: [String]
   ) -> JSONValue {
     [
@@ -73,9 +73,9 @@ struct ContainerMounts {
 
 extension BindMount {
   /// Whether a container path is this mount's target or below it.
-  func covers(_ path: String) -> Bool { pathComponents(path).starts(with: pathComponents(target)) }
+  func coversPath(_ path: String) -> Bool { pathComponents(path).starts(with: pathComponents(target)) }
 
-  fileprivate func isAt(_ path: String) -> Bool { pathComponents(path) == pathComponents(target) }
+  fileprivate func isMountedAt(_ path: String) -> Bool { pathComponents(path) == pathComponents(target) }
 
   fileprivate var options: [String] {
     switch access {

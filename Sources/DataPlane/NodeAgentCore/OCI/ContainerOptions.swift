@@ -19,10 +19,10 @@ public struct ContainerOptions: Hashable, Sendable {
   public init() {}
 
   init(of metadata: MetaV1.ObjectMeta) throws(PodError) {
-    layerName = try Self.name(ContainerControl.keepFilesAnnotation, in: metadata)
-    sharedName = try Self.name(ContainerControl.sharedNameAnnotation, in: metadata)
+    layerName = try Self.annotatedName(ContainerControl.keepFilesAnnotation, in: metadata)
+    sharedName = try Self.annotatedName(ContainerControl.sharedNameAnnotation, in: metadata)
     for kind in ContainerControl.Namespace.allCases {
-      joined[kind] = try Self.name(kind.annotation, in: metadata)
+      joined[kind] = try Self.annotatedName(kind.annotation, in: metadata)
     }
     groupNames = (metadata.annotations[ContainerControl.groupsAnnotation] ?? "")
       .split(byte: ",").map(String.init)
@@ -36,11 +36,11 @@ public struct ContainerOptions: Hashable, Sendable {
   /// Returns the names of the layers that must be kept while the pod exists.
   public static func layerNames(of pod: JSONValue) -> [String] {
     [ContainerControl.keepFilesAnnotation, ContainerControl.reserveFilesAnnotation].compactMap {
-      try? name($0, in: CoreV1.Pod(value: pod).metadata)
+      try? annotatedName($0, in: CoreV1.Pod(value: pod).metadata)
     }
   }
 
-  private static func name(_ annotation: String, in metadata: MetaV1.ObjectMeta) throws(PodError)
+  private static func annotatedName(_ annotation: String, in metadata: MetaV1.ObjectMeta) throws(PodError)
     -> String?
   {
     guard let name = metadata.annotations[annotation] else { return nil }
@@ -70,12 +70,12 @@ extension ContainerOptions {
   }
 
   init(_ file: StateFileReader) throws(PodFileError) {
-    layerName = try file.optional("layer")?.string()
+    layerName = try file.optionalMember("layer")?.string()
     replica = try file["replica"].integer()
-    sharedName = try file.optional("shared")?.string()
+    sharedName = try file.optionalMember("shared")?.string()
     groupNames = try file["groups"].strings()
     for kind in ContainerControl.Namespace.allCases {
-      joined[kind] = try file.optional(kind.rawValue)?.string()
+      joined[kind] = try file.optionalMember(kind.rawValue)?.string()
     }
   }
 }

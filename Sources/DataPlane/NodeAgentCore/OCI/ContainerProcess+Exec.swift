@@ -7,7 +7,7 @@ extension ContainerSpec {
   }
 
   /// Throws if a client would gain privileges that the pod's author has not granted.
-  public func authorize(_ exec: ContainerControl.Exec) throws(HostFailure) {
+  public func authorize(_ exec: ContainerControl.ExecOptions) throws(HostFailure) {
     guard exec.user != nil || exec.signal != nil else { return }
     guard oci?.security.runsAsNonRoot == false,
       environment.contains(where: { $0.name == ContainerControl.anyUserVariable })
@@ -19,18 +19,18 @@ extension ContainerSpec {
   }
 }
 
-extension ContainerProcess {
+extension ContainerProcessSettings {
   /// Applies the options of a command that `ContainerSpec.authorize` has accepted.
-  public mutating func apply(_ exec: ContainerControl.Exec, accounts: ImageAccounts)
+  public mutating func apply(_ exec: ContainerControl.ExecOptions, accounts: ImageAccounts)
     throws(HostFailure)
   {
     var variables = exec.environment
     if let name = exec.user {
-      do { user = try accounts.user(for: ContainerSecurity(), imageUser: name) } catch {
-        throw HostFailure("the container has no user or group \(GoText.quoted(name))")
+      do { user = try accounts.resolveUser(for: ContainerSecurityContext(), imageUser: name) } catch {
+        throw HostFailure("the container has no user or group \(GoStringFormatting.quoted(name))")
       }
       user.groups = Set(user.groups + addedGroups).sorted()
-      variables.insert("HOME=" + accounts.home(of: user), at: 0)
+      variables.insert("HOME=" + accounts.homeDirectory(of: user), at: 0)
     }
     var names: Set<Substring?> = []
     environment = (environment + variables).reversed().filter {

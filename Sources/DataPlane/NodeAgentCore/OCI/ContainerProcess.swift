@@ -3,7 +3,7 @@ public import JSON
 
 /// The settings that all processes of one container share. They are stored next to config.json, so
 /// that an exec command runs exactly like the main process.
-public struct ContainerProcess: Equatable, Sendable {
+public struct ContainerProcessSettings: Equatable, Sendable {
   public var user: ContainerUser
   /// The environment variables, each as `NAME=value`.
   public var environment: [String]
@@ -28,7 +28,7 @@ public struct ContainerProcess: Equatable, Sendable {
   }
 
   /// Returns the paths in the container to try for a program name, in order.
-  public func candidates(for program: String) -> [String] {
+  public func candidatePaths(for program: String) -> [String] {
     // A name above NAME_MAX is in no directory, and would be copied for each entry of PATH.
     if program.contains(byte: "/") || program.utf8.count > 255 { return [program] }
     let path = environment.last { $0.hasPrefix(bytes: "PATH=") }?.removingPrefix("PATH=") ?? ""
@@ -36,10 +36,10 @@ public struct ContainerProcess: Equatable, Sendable {
   }
 
   /// The `process` of the OCI runtime specification (config.md) for a command.
-  public func json(_ arguments: [String], isTerminal: Bool) -> JSONValue {
+  public func ociProcessJSON(_ arguments: [String], isTerminal: Bool) -> JSONValue {
     let capabilityNames = JSONValue.strings(capabilities.names)
     let needsTerm = isTerminal && !environment.contains { $0.hasPrefix("TERM=") }
-    return .compactObject([
+    return .objectOmittingNils([
       "terminal": .bool(isTerminal), "args": .strings(arguments),
       "env": .strings(environment + (needsTerm ? ["TERM=xterm"] : [])), "cwd": .string(directory),
       "user": ["uid": .integer(user.id), "gid": .integer(user.group), "additionalGids": groups],
@@ -56,11 +56,11 @@ public struct ContainerProcess: Equatable, Sendable {
 
 // MARK: - State file encoding
 
-extension ContainerProcess {
+extension ContainerProcessSettings {
   private static let format = "keelson.container-process/1"
 
   public var encoded: Bytes {
-    let value = JSONValue.compactObject([
+    let value = JSONValue.objectOmittingNils([
       "format": .string(Self.format), "user": .integer(user.id), "group": .integer(user.group),
       "groups": groups, "environment": .strings(environment), "folder": .string(directory),
       "capabilities": .integer(capabilities.rawValue),
@@ -76,15 +76,15 @@ extension ContainerProcess {
     let file = try StateFileReader(bytes, format: Self.format)
     user = ContainerUser(
       id: try file["user"].integer(), group: try file["group"].integer(),
-      groups: try file["groups"].accountIDs())
-    environment = try file["environment"].required().strings()
+      groups: try file["groups"].readAccountIDs())
+    environment = try file["environment"].requirePresent().strings()
     directory = try file["folder"].string()
     capabilities = Capabilities(rawValue: try file["capabilities"].integer())
     forbidsNewPrivileges = try file["noNewPrivileges"].bool()
     oomScore = try file["oomScore"].integer()
-    appArmorProfile = try file.optional("appArmor")?.string()
+    appArmorProfile = try file.optionalMember("appArmor")?.string()
     hasSeccompFilter = try file["seccomp"].bool()
     hasUserNamespace = try file["ownUsers"].bool()
-    addedGroups = try file.optional("addedGroups")?.accountIDs() ?? []
+    addedGroups = try file.optionalMember("addedGroups")?.readAccountIDs() ?? []
   }
 }

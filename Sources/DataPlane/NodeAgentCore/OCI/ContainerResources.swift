@@ -27,7 +27,7 @@ public struct PodResources: Hashable, Sendable {
 
 extension ContainerResources {
   var json: JSONValue {
-    .compactObject([
+    .objectOmittingNils([
       "cpuRequest": requests.cpuMillicores.map { .integer($0) },
       "memoryRequest": requests.memoryBytes.map { .integer($0) },
       "cpuLimit": limits.cpuMillicores.map { .integer($0) },
@@ -36,13 +36,13 @@ extension ContainerResources {
   }
 
   init(_ file: StateFileReader) throws(PodFileError) {
-    func amount(_ name: String) throws(PodFileError) -> Int64? {
-      try file.optional(name)?.integer(in: 0...Int64.max)
+    func readAmount(_ name: String) throws(PodFileError) -> Int64? {
+      try file.optionalMember(name)?.integer(in: 0...Int64.max)
     }
     requests = ResourceLimits(
-      cpuMillicores: try amount("cpuRequest"), memoryBytes: try amount("memoryRequest"))
+      cpuMillicores: try readAmount("cpuRequest"), memoryBytes: try readAmount("memoryRequest"))
     limits = ResourceLimits(
-      cpuMillicores: try amount("cpuLimit"), memoryBytes: try amount("memoryLimit"))
+      cpuMillicores: try readAmount("cpuLimit"), memoryBytes: try readAmount("memoryLimit"))
   }
 }
 
@@ -50,8 +50,8 @@ extension PodResources {
   var json: JSONValue { ["quality": .string(qosClass.rawValue), "total": total.json] }
 
   init(_ file: StateFileReader) throws(PodFileError) {
-    guard let sums = file.optional("total") else { throw .invalid(field: "total") }
-    qosClass = try file["quality"].enumCase()
+    guard let sums = file.optionalMember("total") else { throw .invalid(field: "total") }
+    qosClass = try file["quality"].readEnumCase()
     total = try ContainerResources(sums)
   }
 }

@@ -7,10 +7,10 @@ extension ContainerResources {
   init(_ container: PodReader) throws(PodError) {
     let resources = container["resources"]
     let (requested, limitFields) = (resources["requests"], resources["limits"])
-    let unsupported = resources.fields(excluding: ["requests", "limits", "claims"])
+    let unsupported = resources.unknownFieldPaths(excluding: ["requests", "limits", "claims"])
     guard unsupported.isEmpty else { throw .unsupported(fields: unsupported) }
-    limits = try limitFields.amounts()
-    requests = try requested.amounts()
+    limits = try limitFields.readResourceList()
+    requests = try requested.readResourceList()
     if !requested["cpu"].isPresent { requests.cpuMillicores = limits.cpuMillicores }
     if !requested["memory"].isPresent { requests.memoryBytes = limits.memoryBytes }
   }
@@ -28,10 +28,10 @@ extension PodResources {
   init(_ spec: PodReader) throws(PodError) {
     let containers = try ContainersInStartOrder(spec)
     let podLevel = try ContainerResources(spec)
-    if !HugePages.limits(in: CoreV1.PodSpec(spec).resources ?? .empty).isEmpty {
+    if !HugePages.limitsByPageSize(in: CoreV1.PodSpec(spec).resources ?? .empty).isEmpty {
       throw .unsupported(fields: ["huge pages in spec.resources; set them in the containers"])
     }
-    let overhead = try spec["overhead"].amounts()
+    let overhead = try spec["overhead"].readResourceList()
     let effective = podLevel.isEmpty ? containers.all.map(\.resources) : [podLevel]
     if !effective.allSatisfy(\.isEmpty) {
       qosClass = effective.allSatisfy(\.isGuaranteed) ? .guaranteed : .burstable
@@ -39,24 +39,24 @@ extension PodResources {
     for kind in [\ResourceLimits.cpuMillicores, \.memoryBytes] {
       let extra = overhead[keyPath: kind] ?? 0
       let request =
-        podLevel.requests[keyPath: kind] ?? containers.peak { $0.requests[keyPath: kind] ?? 0 }
-      let limit = podLevel.limits[keyPath: kind] ?? containers.peak { $0.limits[keyPath: kind] }
-      let requested = sum(request ?? 0, extra)
+        podLevel.requests[keyPath: kind] ?? containers.peakTotal { $0.requests[keyPath: kind] ?? 0 }
+      let limit = podLevel.limits[keyPath: kind] ?? containers.peakTotal { $0.limits[keyPath: kind] }
+      let requested = saturatingSum(request ?? 0, extra)
       total.requests[keyPath: kind] = qosClass == .bestEffort || requested == 0 ? nil : requested
-      total.limits[keyPath: kind] = limit.map { sum($0, extra) }
+      total.limits[keyPath: kind] = limit.map { saturatingSum($0, extra) }
     }
   }
 }
 
 /// The limits and the memory request that each container inherits from `spec.resources`.
-struct PodResourceShare {
+struct InheritedPodResources {
   let limits: ResourceLimits
   /// An equal share of the memory that the pod requests beyond its containers' requests.
   let memoryBytes: Int64
 
   init(_ spec: PodReader) throws(PodError) {
     let (podLevel, containers) = (try ContainerResources(spec), try ContainersInStartOrder(spec))
-    let containerRequests = containers.peak { $0.requests.memoryBytes ?? 0 } ?? 0
+    let containerRequests = containers.peakTotal { $0.requests.memoryBytes ?? 0 } ?? 0
     let requested = podLevel.requests.memoryBytes ?? 0
     limits = podLevel.limits
     memoryBytes =
@@ -72,7 +72,7 @@ private struct ContainersInStartOrder {
 
   init(_ spec: PodReader) throws(PodError) {
     for reader in try spec["initContainers"].list() {
-      all.append((try ContainerResources(reader), try reader["restartPolicy"].text() == "Always"))
+      all.append((try ContainerResources(reader), try reader["restartPolicy"].optionalText() == "Always"))
     }
     for reader in try spec["containers"].list() {
       all.append((try ContainerResources(reader), true))
@@ -80,30 +80,30 @@ private struct ContainersInStartOrder {
   }
 
   /// Returns the peak of their combined amount, or nil if one of them has no such amount.
-  func peak(of amount: (ContainerResources) -> Int64?) -> Int64? {
+  func peakTotal(of amount: (ContainerResources) -> Int64?) -> Int64? {
     var runningTotal: Int64 = 0
     var peak: Int64?
     for (resources, stays) in all {
       guard let value = amount(resources) else { return nil }
-      peak = max(peak ?? 0, sum(runningTotal, value))
-      if stays { runningTotal = sum(runningTotal, value) }
+      peak = max(peak ?? 0, saturatingSum(runningTotal, value))
+      if stays { runningTotal = saturatingSum(runningTotal, value) }
     }
     return peak
   }
 }
 
-private func sum(_ left: Int64, _ right: Int64) -> Int64 {
+private func saturatingSum(_ left: Int64, _ right: Int64) -> Int64 {
   let (sum, overflow) = left.addingReportingOverflow(right)
   return overflow ? .max : sum
 }
 
 extension PodReader {
   /// Reads a core/v1 ResourceList, in which zero counts as absent.
-  fileprivate func amounts() throws(PodError) -> ResourceLimits {
+  fileprivate func readResourceList() throws(PodError) -> ResourceLimits {
     ResourceLimits(
-      cpuMillicores: isZero("cpu") ? nil : try self["cpu"].quantity()?.milliValue,
-      memoryBytes: isZero("memory") ? nil : try self["memory"].quantity()?.value)
+      cpuMillicores: isZeroQuantity("cpu") ? nil : try self["cpu"].readQuantity()?.milliValue,
+      memoryBytes: isZeroQuantity("memory") ? nil : try self["memory"].readQuantity()?.value)
   }
 
-  private func isZero(_ name: String) -> Bool { Quantity(json: self[name].value)?.isZero == true }
+  private func isZeroQuantity(_ name: String) -> Bool { Quantity(json: self[name].value)?.isZero == true }
 }

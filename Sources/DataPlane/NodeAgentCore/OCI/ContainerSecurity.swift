@@ -1,7 +1,7 @@
 import JSON
 
 /// A container's `securityContext`, merged with its pod's.
-public struct ContainerSecurity: Hashable, Sendable {
+public struct ContainerSecurityContext: Hashable, Sendable {
   public var isPrivileged = false
   /// If nil, the image's user applies.
   var user: UInt32?
@@ -36,7 +36,7 @@ public struct ContainerSecurity: Hashable, Sendable {
     guard runsAsNonRoot else { return nil }
     if let user { return user == 0 ? "container's runAsUser breaks non-root policy" : nil }
     let name = imageUser.prefix { $0 != ":" }
-    guard let number = name.isEmpty ? 0 : ImageAccounts.number(name) else {
+    guard let number = name.isEmpty ? 0 : ImageAccounts.parseID(name) else {
       return "container has runAsNonRoot and image has non-numeric user (\(name)), "
         + "cannot verify user is non-root"
     }
@@ -46,9 +46,9 @@ public struct ContainerSecurity: Hashable, Sendable {
 
 // MARK: - State file encoding
 
-extension ContainerSecurity {
+extension ContainerSecurityContext {
   var json: JSONValue {
-    .compactObject([
+    .objectOmittingNils([
       "privileged": .bool(isPrivileged), "user": user.map { .integer($0) },
       "group": group.map { .integer($0) }, "otherGroups": .array(otherGroups.map { .integer($0) }),
       "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(runsAsNonRoot),
@@ -62,9 +62,9 @@ extension ContainerSecurity {
 
   init(_ file: StateFileReader) throws(PodFileError) {
     isPrivileged = try file["privileged"].bool()
-    user = try file.optional("user")?.integer()
-    group = try file.optional("group")?.integer()
-    otherGroups = try file["otherGroups"].accountIDs()
+    user = try file.optionalMember("user")?.integer()
+    group = try file.optionalMember("group")?.integer()
+    otherGroups = try file["otherGroups"].readAccountIDs()
     mergesImageGroups = try file["mergesImageGroups"].bool()
     runsAsNonRoot = try file["refusesRoot"].bool()
     capabilities = Capabilities(rawValue: try file["capabilities"].integer())
@@ -77,7 +77,7 @@ extension ContainerSecurity {
   }
 }
 
-extension ContainerSecurity.Profile {
+extension ContainerSecurityContext.Profile {
   private static let localPrefix = "localhost/"
 
   fileprivate var text: String {

@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-extension ContainerSecurity {
+extension ContainerSecurityContext {
   /// The fields of both security contexts; the container's value takes precedence. `windowsOptions`
   /// has no effect on Linux by definition.
   private static let sharedFields: Set<String> = [
@@ -22,34 +22,34 @@ extension ContainerSecurity {
   init(_ container: PodReader, pod spec: PodReader) throws(PodError) {
     let (own, pod) = (container["securityContext"], spec["securityContext"])
     let unknown =
-      pod.fields(excluding: Self.podFields) + own.fields(excluding: Self.containerFields)
+      pod.unknownFieldPaths(excluding: Self.podFields) + own.unknownFieldPaths(excluding: Self.containerFields)
     guard unknown.isEmpty else { throw .unsupported(fields: unknown) }
-    func context(of name: String) -> PodReader { own[name].isPresent ? own : pod }
-    func effectiveField(_ name: String) -> PodReader { context(of: name)[name] }
+    func effectiveSecurityContext(of name: String) -> PodReader { own[name].isPresent ? own : pod }
+    func effectiveField(_ name: String) -> PodReader { effectiveSecurityContext(of: name)[name] }
 
-    user = try effectiveField("runAsUser").accountID()
-    group = try effectiveField("runAsGroup").accountID()
+    user = try effectiveField("runAsUser").readUserOrGroupID()
+    group = try effectiveField("runAsGroup").readUserOrGroupID()
     for reader in try [pod["fsGroup"]] + pod["supplementalGroups"].list() {
-      if let id = try reader.accountID() { otherGroups.append(id) }
+      if let id = try reader.readUserOrGroupID() { otherGroups.append(id) }
     }
-    mergesImageGroups = try pod.isDefault("supplementalGroupsPolicy", "Merge", over: "Strict")
-    runsAsNonRoot = try context(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
+    mergesImageGroups = try pod.hasDefaultValue("supplementalGroupsPolicy", "Merge", over: "Strict")
+    runsAsNonRoot = try effectiveSecurityContext(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
     forbidsNewPrivileges = try own["allowPrivilegeEscalation"].ifPresent?.bool() == false
     isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
     isPrivileged = try own["privileged"].ifPresent?.bool() ?? false
     if isPrivileged {
       // Privileged mode overrides the following settings, except for a named AppArmor profile.
-      if case .localhost(let name) = try effectiveField("appArmorProfile").profile() {
+      if case .localhost(let name) = try effectiveField("appArmorProfile").readSecurityProfile() {
         appArmor = .localhost(name)
       }
       capabilities = .all
       masksKernelFiles = false
       return
     }
-    capabilities = try own["capabilities"].capabilities()
-    masksKernelFiles = try own.isDefault("procMount", "Default", over: "Unmasked")
-    seccomp = try effectiveField("seccompProfile").profile()
-    appArmor = try effectiveField("appArmorProfile").profile()
+    capabilities = try own["capabilities"].readCapabilities()
+    masksKernelFiles = try own.hasDefaultValue("procMount", "Default", over: "Unmasked")
+    seccomp = try effectiveField("seccompProfile").readSecurityProfile()
+    appArmor = try effectiveField("appArmorProfile").readSecurityProfile()
     // These types request an unconfined container, which needs no label.
     let seLinux = CoreV1.SELinuxOptions(effectiveField("seLinuxOptions"))
     hasSELinuxOptions = !seLinux.isEmpty && !["spc_t", "unconfined_t"].contains(seLinux.type)
@@ -67,7 +67,7 @@ extension ContainerSecurity {
     if appArmor == .unconfined,
       !isPrivileged || CoreV1.AppArmorProfile(value: annotated).type == "Localhost"
     {
-      appArmor = try PodReader(annotated, path: "metadata.annotations").profile()
+      appArmor = try PodReader(annotated, path: "metadata.annotations").readSecurityProfile()
     }
     let field =
       container.securityContext?.appArmorProfile ?? pod.spec.securityContext?.appArmorProfile
@@ -76,7 +76,7 @@ extension ContainerSecurity {
     let isExempt = isPrivileged || seccomp == .localhost(SeccompProfile.buildsName)
     if !isSpecified, !isExempt, modules.hasDefaultProfile { appArmor = .runtimeDefault }
     do throws(HostFailure) {
-      if let name = try modules.label(for: self) { appArmor = .localhost(name) }
+      if let name = try modules.resolveAppArmorProfile(for: self) { appArmor = .localhost(name) }
     } catch {
       throw .unavailable(error.message)
     }
@@ -84,7 +84,7 @@ extension ContainerSecurity {
 }
 
 extension PodReader {
-  fileprivate func accountID() throws(PodError) -> UInt32? {
+  fileprivate func readUserOrGroupID() throws(PodError) -> UInt32? {
     if value.isNull { return nil }
     guard let number = value.int64, (0...Int64(Int32.max)).contains(number) else {
       throw .invalid(field: path, expected: "0...\(Int32.max)")
@@ -93,28 +93,28 @@ extension PodReader {
   }
 
   /// Whether a field with two allowed values has the default one, or is absent.
-  fileprivate func isDefault(
+  fileprivate func hasDefaultValue(
     _ name: String, _ defaultValue: String, over other: String
   ) throws(PodError) -> Bool {
-    let choice = try self[name].text() ?? defaultValue
+    let choice = try self[name].optionalText() ?? defaultValue
     guard choice == defaultValue || choice == other else {
-      throw self[name].expected("\(defaultValue) or \(other)")
+      throw self[name].expectationError("\(defaultValue) or \(other)")
     }
     return choice == defaultValue
   }
 
   /// As in containerd, `ALL` is applied before individual names, and `drop` after `add`.
-  fileprivate func capabilities() throws(PodError) -> Capabilities {
-    let (added, dropped) = (try capabilityList("add"), try capabilityList("drop"))
+  fileprivate func readCapabilities() throws(PodError) -> Capabilities {
+    let (added, dropped) = (try readCapabilityList("add"), try readCapabilityList("drop"))
     let start: Capabilities = dropped.hasAll ? [] : added.hasAll ? .all : .containerDefault
     return start.union(added.named).subtracting(dropped.named)
   }
 
-  private func capabilityList(
+  private func readCapabilityList(
     _ list: String
   ) throws(PodError) -> (hasAll: Bool, named: Capabilities) {
     var found = (hasAll: false, named: Capabilities())
-    for (index, name) in try self[list].texts().enumerated() {
+    for (index, name) in try self[list].textList().enumerated() {
       if name.uppercased() == "ALL" || (list == "drop" && name.uppercased() == "CAP_ALL") {
         found.hasAll = true
       } else if let capability = Capabilities(name: name) {
@@ -128,7 +128,7 @@ extension PodReader {
     return found
   }
 
-  fileprivate func profile() throws(PodError) -> ContainerSecurity.Profile {
+  fileprivate func readSecurityProfile() throws(PodError) -> ContainerSecurityContext.Profile {
     if value.isNull { return .unconfined }
     switch try self["type"].requiredText() {
     case "Unconfined": return .unconfined
@@ -137,11 +137,11 @@ extension PodReader {
       let name = try self["localhostProfile"].requiredText()
       let parts = name.utf8.split(separator: UInt8(ascii: "/"))
       guard !parts.contains(where: { $0.elementsEqual("..".utf8) }) else {
-        throw self["localhostProfile"].expected("a name without '..'")
+        throw self["localhostProfile"].expectationError("a name without '..'")
       }
       return .localhost(name)
     default:
-      throw self["type"].expected("RuntimeDefault, Localhost or Unconfined")
+      throw self["type"].expectationError("RuntimeDefault, Localhost or Unconfined")
     }
   }
 }

@@ -14,22 +14,22 @@ public struct ImageAccounts: Sendable {
   private var groups: [(name: Substring, id: UInt32, members: [Substring])] = []
 
   public init(passwd: String = "", group: String = "") {
-    for row in Self.rows(passwd) where row.count >= 4 {
-      guard let id = Self.number(row[2]), let group = Self.number(row[3]) else { continue }
+    for row in Self.parseRows(passwd) where row.count >= 4 {
+      guard let id = Self.parseID(row[2]), let group = Self.parseID(row[3]) else { continue }
       users.append((row[0], id, group, row.count > 5 ? row[5] : ""))
     }
-    for row in Self.rows(group) where row.count >= 3 {
-      guard let id = Self.number(row[2]) else { continue }
+    for row in Self.parseRows(group) where row.count >= 3 {
+      guard let id = Self.parseID(row[2]) else { continue }
       groups.append((row[0], id, row.count > 3 ? row[3].split(byte: ",") : []))
     }
   }
 
   /// Resolves the user from the security context, or else from the image's `user[:group]`.
-  func user(for security: ContainerSecurity, imageUser: String) throws(HostFailure) -> ContainerUser
+  func resolveUser(for security: ContainerSecurityContext, imageUser: String) throws(HostFailure) -> ContainerUser
   {
     let requested = security.user.map { "\($0)" } ?? imageUser
     let parts = requested.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
-    let number = parts[0].isEmpty ? 0 : Self.number(parts[0])
+    let number = parts[0].isEmpty ? 0 : Self.parseID(parts[0])
     // A numeric user is never looked up by name, or an image could map "1000" to root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }
     guard let id = number ?? entry?.id else {
@@ -39,7 +39,7 @@ public struct ImageAccounts: Sendable {
     }
     var group = security.group ?? entry?.group ?? 0
     if security.group == nil, parts.count > 1, !parts[1].isEmpty {
-      guard let named = Self.number(parts[1]) ?? groups.first(where: { $0.name == parts[1] })?.id
+      guard let named = Self.parseID(parts[1]) ?? groups.first(where: { $0.name == parts[1] })?.id
       else {
         throw HostFailure(
           "the image runs as group \"\(parts[1])\", which is not in the image's /etc/group: "
@@ -54,24 +54,24 @@ public struct ImageAccounts: Sendable {
     return ContainerUser(id: id, group: group, groups: all.sorted())
   }
 
-  func group(named name: String) throws(HostFailure) -> UInt32 {
+  func groupID(named name: String) throws(HostFailure) -> UInt32 {
     guard let group = groups.first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
       throw HostFailure("the image's /etc/group has no group \"\(name)\": use the group's number")
     }
     return group.id
   }
 
-  func home(of user: ContainerUser) -> String {
+  func homeDirectory(of user: ContainerUser) -> String {
     let home = users.first { $0.id == user.id }?.home ?? ""
     return home.isEmpty || home.utf8.contains(0) ? "/" : String(home)
   }
 
-  private static func rows(_ text: String) -> [[Substring]] {
+  private static func parseRows(_ text: String) -> [[Substring]] {
     text.utf8.split(separator: UInt8(ascii: "\n")).filter { $0.first != UInt8(ascii: "#") }.map {
       $0.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false).map(Substring.init)
     }
   }
 
   /// Parses a number in 0...2^31-1. Larger ones include -1, with which the process would stay root.
-  static func number(_ text: Substring) -> UInt32? { Int32(text).flatMap(UInt32.init(exactly:)) }
+  static func parseID(_ text: Substring) -> UInt32? { Int32(text).flatMap(UInt32.init(exactly:)) }
 }

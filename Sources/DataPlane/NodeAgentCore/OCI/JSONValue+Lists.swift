@@ -8,7 +8,7 @@ extension JSONValue {
 
   static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
-  static func compactObject(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
+  static func objectOmittingNils(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
     var object = JSONObject()
     for (name, value) in members { object[name] = value }
     return .object(object)

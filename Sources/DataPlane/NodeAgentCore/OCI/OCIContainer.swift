@@ -9,7 +9,7 @@ public struct OCIContainer: Hashable, Sendable {
   public var sandboxID = ""
   /// The OCI runtime, as an absolute path or as a name to find in PATH.
   public var runtime = RuntimeHandlers.runc
-  public var security = ContainerSecurity()
+  public var security = ContainerSecurityContext()
   public var mounts: [VolumeMount] = []
   /// The block volumes. Each target is the path of the device file.
   public var blockDevices: [VolumeMount] = []

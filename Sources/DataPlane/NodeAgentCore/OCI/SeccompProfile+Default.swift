@@ -24,14 +24,14 @@ extension SeccompProfile {
   private static let namespaceFlags: Int64 = 0x7E02_0000
 
   /// The profile without the calls that containerd denies to a container with these settings.
-  public func restricted(for security: ContainerSecurity, allowsNamespaces: Bool) -> SeccompProfile
+  public func restricted(for security: ContainerSecurityContext, allowsNamespaces: Bool) -> SeccompProfile
   {
     var restrictions = Self.restrictions
     if !allowsNamespaces {
       restrictions += [(Self.namespaceCalls, ["SYS_ADMIN"]), ("pivot_root", [])]
     }
     let denied = restrictions.filter {
-      !$0.capabilities.contains(where: security.capabilities.has)
+      !$0.capabilities.contains(where: security.capabilities.containsCapability)
     }
     .flatMap { $0.calls.split(byte: " ").map(String.init) }
     let replaced = Set(denied + ["socket"])
@@ -41,7 +41,7 @@ extension SeccompProfile {
       rule["names"] = .strings(names)
       return .object(rule)
     }
-    rules.append(Self.rule(denied.filter { $0 != "clone" && $0 != "clone3" }, errno: 1))
+    rules.append(Self.makeRule(denied.filter { $0 != "clone" && $0 != "clone3" }, errno: 1))
     rules += Self.socketRules
     if replaced.contains("clone") { rules += Self.cloneRules }
     var profile = self
@@ -53,20 +53,20 @@ extension SeccompProfile {
   /// half of the argument, so an open range would let those two through.
   private static var socketRules: [JSONValue] {
     let later = (Int64(38)...45).map { family in
-      rule(["socket"], errno: family == 38 || family == 40 ? 1 : nil, where: ("EQ", family, 0))
+      makeRule(["socket"], errno: family == 38 || family == 40 ? 1 : nil, where: ("EQ", family, 0))
     }
-    return [rule(["socket"], where: ("LT", 38, 0))] + later
+    return [makeRule(["socket"], where: ("LT", 38, 0))] + later
   }
 
   /// A filter cannot read the flags of clone3. ENOSYS makes the C library fall back to clone.
   private static var cloneRules: [JSONValue] {
     let flags = (0..<32).map { Int64(1) << $0 }.filter { $0 & namespaceFlags != 0 }
-    return [rule(["clone3"], errno: 38), rule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0))]
-      + flags.map { rule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
+    return [makeRule(["clone3"], errno: 38), makeRule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0))]
+      + flags.map { makeRule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
   }
 
   /// A rule that fails with `errno`, or allows without one. The test is on the first argument.
-  private static func rule(
+  private static func makeRule(
     _ names: [String], errno: Int64? = nil,
     where test: (op: String, value: Int64, masked: Int64)? = nil
   ) -> JSONValue {
@@ -78,7 +78,7 @@ extension SeccompProfile {
         ]
       ]
     }
-    return .compactObject([
+    return .objectOmittingNils([
       "names": .strings(names),
       "action": .string(errno == nil ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"),
       "errnoRet": errno.map { .integer($0) }, "args": arguments,

@@ -29,8 +29,8 @@ public struct SeccompProfile: Sendable {
     profile["archMap"] = .none
     guard let rules = members["syscalls"]?.array else { return .object(profile) }
     profile["syscalls"] = .array(
-      rules.filter { Self.applies($0, architecture, capabilities) }.map { rule in
-        .compactObject([
+      rules.filter { Self.ruleApplies($0, architecture, capabilities) }.map { rule in
+        .objectOmittingNils([
           "names": rule["names"] ?? rule["name"].map { .array([$0]) }, "action": rule["action"],
           "errnoRet": rule["errnoRet"], "args": rule["args"],
         ])
@@ -38,16 +38,16 @@ public struct SeccompProfile: Sendable {
     return .object(profile)
   }
 
-  private static func applies(
+  private static func ruleApplies(
     _ rule: JSONValue, _ architecture: String, _ capabilities: Capabilities
   ) -> Bool {
-    func list(_ side: String, _ name: String) -> [String] {
+    func conditionValues(_ side: String, _ name: String) -> [String] {
       rule[side]?[name]?.stringElements ?? []
     }
-    let architectures = list("includes", "arches")
+    let architectures = conditionValues("includes", "arches")
     return (architectures.isEmpty || architectures.contains(architecture))
-      && !list("excludes", "arches").contains(architecture)
-      && list("includes", "caps").allSatisfy(capabilities.has)
-      && !list("excludes", "caps").contains(where: capabilities.has)
+      && !conditionValues("excludes", "arches").contains(architecture)
+      && conditionValues("includes", "caps").allSatisfy(capabilities.containsCapability)
+      && !conditionValues("excludes", "caps").contains(where: capabilities.containsCapability)
   }
 }

@@ -18,23 +18,23 @@ public struct CSIDriver: Hashable, Sendable {
     case statistics, expansion, condition, singleNodeMultiWriter, mountGroup
   }
 
-  public static let infoCall = call("NodeGetInfo", [:])
-  public static let capabilitiesCall = call("NodeGetCapabilities", [:])
+  public static let infoCall = makeNodeCall("NodeGetInfo", [:])
+  public static let capabilitiesCall = makeNodeCall("NodeGetCapabilities", [:])
 
   /// Reads the responses to `infoCall` and `capabilitiesCall`.
   public init(
     name: String, socket: String, info: PluginMessage, capabilities: PluginMessage
   ) throws(HostFailure) {
-    (self.name, self.socket, nodeID, volumesMax) = (name, socket, info.string(1), info.number(2))
-    topology = try info.message(3).map(1)
+    (self.name, self.socket, nodeID, volumesMax) = (name, socket, info.stringField(1), info.int64Field(2))
+    topology = try info.messageField(3).stringMapField(1)
     var known: Set<Capability> = []
-    for entry in try capabilities.messages(1) {
-      if let capability = Capability(rawValue: try entry.message(1).number(1)) {
+    for entry in try capabilities.repeatedMessageField(1) {
+      if let capability = Capability(rawValue: try entry.messageField(1).int64Field(1)) {
         known.insert(capability)
       }
     }
     self.capabilities = known
-    guard NodeKeys.isValidName(name.lowercased()), name.utf8.count <= 63 else {
+    guard NodeStoreKeys.isValidNodeName(name.lowercased()), name.utf8.count <= 63 else {
       throw HostFailure("invalid CSI driver name \"\(name)\"")
     }
     guard !nodeID.isEmpty else { throw HostFailure("NodeGetInfo returned no node ID") }
@@ -60,51 +60,51 @@ public struct CSIDriver: Hashable, Sendable {
       : "\(KubeletPath.csi)/\(name)/\(Hex.encode(SHA256.hash(volume.id.handle)))/globalmount"
   }
 
-  public func stage(_ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String])
+  public func stageCall(_ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String])
     -> PluginCall
   {
-    Self.call(
+    Self.makeNodeCall(
       "NodeStageVolume",
       [
         1: .string(volume.id.handle), 2: .map(volume.use?.publishContext ?? [:]),
-        3: .string(stagingPath(of: volume, mount) ?? ""), 4: capability(volume, mount),
+        3: .string(stagingPath(of: volume, mount) ?? ""), 4: volumeCapability(volume, mount),
         5: .map(secrets), 6: .map(volume.attributes),
       ])
   }
 
-  public func publish(
+  public func publishCall(
     _ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String],
     tokens: [PodTokenRequest: IssuedToken]
   ) -> PluginCall {
     var (context, secrets) = (volume.context, secrets)
-    for (key, value) in volume.entry(for: tokens) {
+    for (key, value) in volume.tokenEntry(for: tokens) {
       if volume.sendsTokensAsSecrets { secrets[key] = value } else { context[key] = value }
     }
-    return Self.call(
+    return Self.makeNodeCall(
       "NodePublishVolume",
       [
         1: .string(volume.id.handle), 2: .map(volume.use?.publishContext ?? [:]),
         3: .string(stagingPath(of: volume, mount) ?? ""), 4: .string(mount.target),
-        5: capability(volume, mount), 6: .flag(mount.isReadOnly), 7: .map(secrets),
+        5: volumeCapability(volume, mount), 6: .flag(mount.isReadOnly), 7: .map(secrets),
         8: .map(context),
       ])
   }
 
-  public func expand(
+  public func expandCall(
     _ volume: CSIVolume, _ mount: MountRequest, to bytes: Int64, secrets: [String: String]
   ) -> PluginCall {
-    Self.call(
+    Self.makeNodeCall(
       "NodeExpandVolume",
       [
         1: .string(volume.id.handle), 2: .string(mount.target),
         3: .message(PluginMessage([1: .number(bytes)])),
-        4: .string(stagingPath(of: volume, mount) ?? ""), 5: capability(volume, mount),
+        4: .string(stagingPath(of: volume, mount) ?? ""), 5: volumeCapability(volume, mount),
         6: .map(secrets),
       ])
   }
 
-  public func statistics(of volume: CSIVolume, _ mount: MountRequest) -> PluginCall {
-    Self.call(
+  public func volumeStatsCall(of volume: CSIVolume, _ mount: MountRequest) -> PluginCall {
+    Self.makeNodeCall(
       "NodeGetVolumeStats",
       [
         1: .string(volume.id.handle), 2: .string(mount.target),
@@ -112,23 +112,23 @@ public struct CSIDriver: Hashable, Sendable {
       ])
   }
 
-  public static func unpublish(handle: String, at target: String) -> PluginCall {
-    call("NodeUnpublishVolume", [1: .string(handle), 2: .string(target)])
+  public static func unpublishCall(handle: String, at target: String) -> PluginCall {
+    makeNodeCall("NodeUnpublishVolume", [1: .string(handle), 2: .string(target)])
   }
 
-  public static func unstage(handle: String, at path: String) -> PluginCall {
-    call("NodeUnstageVolume", [1: .string(handle), 2: .string(path)])
+  public static func unstageCall(handle: String, at path: String) -> PluginCall {
+    makeNodeCall("NodeUnstageVolume", [1: .string(handle), 2: .string(path)])
   }
 
-  private static func call(_ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.Value>)
+  private static func makeNodeCall(_ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.FieldValue>)
     -> PluginCall
   {
     PluginCall(method: "csi.v1.Node/" + method, request: PluginMessage(fields))
   }
 
   /// Returns a csi.v1.VolumeCapability.
-  private func capability(_ volume: CSIVolume, _ mount: MountRequest) -> PluginMessage.Value {
-    let mode = PluginMessage.Value.message(PluginMessage([1: .number(accessMode(of: volume))]))
+  private func volumeCapability(_ volume: CSIVolume, _ mount: MountRequest) -> PluginMessage.FieldValue {
+    let mode = PluginMessage.FieldValue.message(PluginMessage([1: .number(accessMode(of: volume))]))
     if mount.isBlock { return .message(PluginMessage([1: .message(PluginMessage()), 3: mode])) }
     let group = has(.mountGroup) ? mount.group.map(String.init) : nil
     let fileSystem = PluginMessage([
@@ -151,13 +151,13 @@ public struct CSIDriver: Hashable, Sendable {
 extension VolumeStats {
   /// Reads a csi.v1.NodeGetVolumeStatsResponse. Returns nil if it has no usage in bytes.
   public init?(_ response: PluginMessage) throws(HostFailure) {
-    let usage = try response.messages(1)
-    func amounts(unit: Int64) -> Amounts? {
-      usage.first { $0.number(4) == unit }.map {
-        Amounts(total: $0.number(2), free: $0.number(1), used: $0.number(3))
+    let usage = try response.repeatedMessageField(1)
+    func usageAmounts(unit: Int64) -> UsageAmounts? {
+      usage.first { $0.int64Field(4) == unit }.map {
+        UsageAmounts(total: $0.int64Field(2), free: $0.int64Field(1), used: $0.int64Field(3))
       }
     }
-    guard let bytes = amounts(unit: 1) else { return nil }
-    self.init(bytes: bytes, inodes: amounts(unit: 2))
+    guard let bytes = usageAmounts(unit: 1) else { return nil }
+    self.init(bytes: bytes, inodes: usageAmounts(unit: 2))
   }
 }

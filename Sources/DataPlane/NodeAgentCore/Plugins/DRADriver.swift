@@ -17,22 +17,22 @@ public struct DRADriver: Sendable {
     )
   }
 
-  public func prepareCall(_ claim: PodClaim) -> PluginCall { call("NodePrepareResources", claim) }
-  public func unprepareCall(_ claim: PodClaim) -> PluginCall {
-    call("NodeUnprepareResources", claim)
+  public func prepareCall(_ claim: PodResourceClaimAllocation) -> PluginCall { makeClaimCall("NodePrepareResources", claim) }
+  public func unprepareCall(_ claim: PodResourceClaimAllocation) -> PluginCall {
+    makeClaimCall("NodeUnprepareResources", claim)
   }
 
   /// Reads the response to `prepareCall`, and returns the CDI devices that a container gets.
-  public func cdiDevices(in response: PluginMessage, for use: ClaimUse) throws(HostFailure)
+  public func cdiDevices(in response: PluginMessage, for use: ContainerClaimUse) throws(HostFailure)
     -> [String]
   {
-    try result(in: response, for: use.claim, errorField: 2, "prepare").messages(1)
-      .filter { use.includes(deviceOf: $0.strings(1)) }.flatMap { $0.strings(4) }
+    try claimResult(in: response, for: use.claim, errorField: 2, "prepare").repeatedMessageField(1)
+      .filter { use.includes(deviceOf: $0.repeatedStringField(1)) }.flatMap { $0.repeatedStringField(4) }
   }
 
   /// Throws if the response to `unprepareCall` reports a failure.
-  public func checkUnprepared(_ response: PluginMessage, _ claim: PodClaim) throws(HostFailure) {
-    _ = try result(in: response, for: claim, errorField: 1, "unprepare")
+  public func checkUnprepared(_ response: PluginMessage, _ claim: PodResourceClaimAllocation) throws(HostFailure) {
+    _ = try claimResult(in: response, for: claim, errorField: 1, "unprepare")
   }
 
   /// The request that deletes the driver's ResourceSlices for a node.
@@ -43,7 +43,7 @@ public struct DRADriver: Sendable {
       contentType: "application/json", body: Bytes())
   }
 
-  private func call(_ method: String, _ claim: PodClaim) -> PluginCall {
+  private func makeClaimCall(_ method: String, _ claim: PodResourceClaimAllocation) -> PluginCall {
     let entry = PluginMessage([
       1: .string(claim.namespace), 2: .string(claim.uid), 3: .string(claim.name),
     ])
@@ -52,11 +52,11 @@ public struct DRADriver: Sendable {
       timeout: .seconds(45))
   }
 
-  private func result(
-    in response: PluginMessage, for claim: PodClaim, errorField: UInt32, _ verb: String
+  private func claimResult(
+    in response: PluginMessage, for claim: PodResourceClaimAllocation, errorField: UInt32, _ verb: String
   ) throws(HostFailure) -> PluginMessage {
-    let result = try response.messages(1).first { $0.string(1) == claim.uid }?.message(2)
-    let error = result?.string(errorField) ?? "the response does not mention the claim"
+    let result = try response.repeatedMessageField(1).first { $0.stringField(1) == claim.uid }?.messageField(2)
+    let error = result?.stringField(errorField) ?? "the response does not mention the claim"
     guard let result, error.isEmpty else {
       throw HostFailure(
         "the driver \(name) failed to \(verb) the ResourceClaim \(claim.name): \(error.truncated(bytesMax: 1024))"

@@ -7,11 +7,11 @@ public enum KubeletPath {
   public static let devicePlugins = root + "/device-plugins"
   static let csi = root + "/plugins/kubernetes.io/csi"
 
-  public static func pod(_ uid: String) -> String { "\(root)/pods/\(uid)" }
+  public static func podDirectoryPath(_ uid: String) -> String { "\(root)/pods/\(uid)" }
 
   /// Returns the rest of a path that is in the kubelet's directory, such as `/pods`; else nil.
-  public static func suffix(of path: String) -> String? {
-    let (parts, rootParts) = (VolumePath.parts(path), VolumePath.parts(root))
+  public static func pathBelowRoot(of path: String) -> String? {
+    let (parts, rootParts) = (VolumePath.components(path), VolumePath.components(root))
     guard VolumePath.isAbsolute(path), parts.starts(with: rootParts) else { return nil }
     return parts.dropFirst(rootParts.count).map { "/" + $0 }.joined()
   }

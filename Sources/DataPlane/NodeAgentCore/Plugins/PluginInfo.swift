@@ -22,11 +22,11 @@ public struct PluginInfo: Equatable, Sendable {
 
   /// Reads the response to `call`. Throws for a plugin that the node cannot use.
   public init(_ response: PluginMessage) throws(HostFailure) {
-    guard let kind = Kind(rawValue: response.string(1)) else {
-      throw HostFailure("the plugin type \"\(response.string(1))\" is not supported")
+    guard let kind = Kind(rawValue: response.stringField(1)) else {
+      throw HostFailure("the plugin type \"\(response.stringField(1))\" is not supported")
     }
-    (self.kind, name, endpoint) = (kind, response.string(2), response.string(3))
-    let versions = response.strings(4)
+    (self.kind, name, endpoint) = (kind, response.stringField(2), response.stringField(3))
+    let versions = response.repeatedStringField(4)
     let version =
       switch kind {
       case .csi: versions.first { ($0.removingPrefix("v") ?? $0).split(byte: ".").first == "1" }
@@ -41,7 +41,7 @@ public struct PluginInfo: Equatable, Sendable {
   }
 
   /// Returns the call that notifies a plugin of the result of its registration.
-  public static func notification(of failure: HostFailure?) -> PluginCall {
+  public static func registrationStatusCall(of failure: HostFailure?) -> PluginCall {
     PluginCall(
       method: "pluginregistration.Registration/NotifyRegistrationStatus",
       request: PluginMessage([1: .flag(failure == nil), 2: .string(failure?.message ?? "")]),

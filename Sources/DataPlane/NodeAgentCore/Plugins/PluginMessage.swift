@@ -8,7 +8,7 @@ public struct PluginMessage: Sendable {
   private var lists: [UInt32: [Bytes]] = [:]
 
   /// A field's value. Defaults are not encoded, but an empty message is.
-  enum Value {
+  enum FieldValue {
     case number(Int64)
     case flag(Bool)
     case string(String)
@@ -19,7 +19,7 @@ public struct PluginMessage: Sendable {
 
   public init() {}
 
-  init(_ fields: KeyValuePairs<UInt32, Value>) {
+  init(_ fields: KeyValuePairs<UInt32, FieldValue>) {
     for (number, value) in fields {
       switch value {
       case .number(let value): numbers[number] = value == 0 ? nil : UInt64(bitPattern: value)
@@ -59,25 +59,25 @@ public struct PluginMessage: Sendable {
     return buffer.take()
   }
 
-  func number(_ field: UInt32) -> Int64 { Int64(bitPattern: numbers[field] ?? 0) }
+  func int64Field(_ field: UInt32) -> Int64 { Int64(bitPattern: numbers[field] ?? 0) }
 
-  func flag(_ field: UInt32) -> Bool { number(field) != 0 }
+  func boolField(_ field: UInt32) -> Bool { int64Field(field) != 0 }
 
-  func string(_ field: UInt32) -> String { lists[field]?.last?.text ?? "" }
+  func stringField(_ field: UInt32) -> String { lists[field]?.last?.text ?? "" }
 
-  func strings(_ field: UInt32) -> [String] { (lists[field] ?? []).map(\.text) }
+  func repeatedStringField(_ field: UInt32) -> [String] { (lists[field] ?? []).map(\.text) }
 
-  func messages(_ field: UInt32) throws(HostFailure) -> [PluginMessage] {
+  func repeatedMessageField(_ field: UInt32) throws(HostFailure) -> [PluginMessage] {
     try (lists[field] ?? []).map(PluginMessage.init(decoding:))
   }
 
   /// Returns an empty message for a field that is absent.
-  func message(_ field: UInt32) throws(HostFailure) -> PluginMessage {
-    try messages(field).last ?? PluginMessage()
+  func messageField(_ field: UInt32) throws(HostFailure) -> PluginMessage {
+    try repeatedMessageField(field).last ?? PluginMessage()
   }
 
-  func map(_ field: UInt32) throws(HostFailure) -> [String: String] {
-    try messages(field).reduce(into: [:]) { $0[$1.string(1)] = $1.string(2) }
+  func stringMapField(_ field: UInt32) throws(HostFailure) -> [String: String] {
+    try repeatedMessageField(field).reduce(into: [:]) { $0[$1.stringField(1)] = $1.stringField(2) }
   }
 }
 

@@ -8,7 +8,7 @@ import Objects
 struct ContainerTemplate: Sendable {
   let name: String
   let imageName: String
-  let pullPolicy: ImageRequest.Policy
+  let pullPolicy: ImageRequest.ImagePullPolicy
   /// Limits that the container does not set are those of the pod's `spec.resources`.
   private(set) var resources: ContainerResources
   private let sharedMemoryBytes: Int64
@@ -22,12 +22,12 @@ struct ContainerTemplate: Sendable {
   /// The default PATH of an image, as in Docker and containerd.
   private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  init(_ reader: PodReader, share: PodResourceShare) throws(PodError) {
+  init(_ reader: PodReader, share: InheritedPodResources) throws(PodError) {
     self.reader = reader
     name = try reader["name"].requiredText()
-    imageName = try reader["image"].text() ?? ""
+    imageName = try reader["image"].optionalText() ?? ""
     pullPolicy =
-      try reader["imagePullPolicy"].text().flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
+      try reader["imagePullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init) ?? .ifNotPresent
     resources = try ContainerResources(reader)
     // Language runtimes size their heaps and thread pools by the container's own cgroup.
     resources.limits.cpuMillicores = resources.limits.cpuMillicores ?? share.limits.cpuMillicores
@@ -62,19 +62,19 @@ struct ContainerTemplate: Sendable {
 
   /// Builds the spec for one attempt. Throws if a setting is unsupported, or refers to something
   /// that does not exist yet.
-  func spec(
-    image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: PodSetup,
+  func makeContainerSpec(
+    image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: ContainerPodSetup,
     decodingContext: PodDecodingContext
   ) throws(PodError) -> ContainerSpec {
-    try ContainerFields.check(container: reader)
+    try SupportedContainerFields.checkSupported(container: reader)
     let fields = setup.fieldResolver(for: decodingContext)
-    var expansion = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod.value))
+    var expansion = try fields.resolveEnvironment(of: reader, over: ServiceEnvironmentVariables.makeVariables(fields.pod.value))
     _ = try reader.probeCommands(containerCount: fields.containerCount)
     let fromImage = [image.user, image.workingDirectory, image.stopSignal]
     for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
       .joined()
     {
-      try expansion.count(bytes: text.utf8.count, field: reader.path + ".image")
+      try expansion.countAgainstLimit(bytes: text.utf8.count, field: reader.path + ".image")
     }
     var image = image
     // `runAsUser` accepts no names. It still overrides this annotation, and `runAsNonRoot` still
@@ -83,9 +83,9 @@ struct ContainerTemplate: Sendable {
     var oci = try ociContainer(image: image, pod: fields.pod.specReader)
     oci.runtime = try decodingContext.runtimeHandlers.program(
       of: RuntimeClass.handler(of: fields.pod))
-    oci.mounts = try setup.volumes.mounts(of: reader, environment: &expansion)
-    oci.blockDevices = try setup.volumes.devices(of: reader)
-    (oci.edits, oci.hugePages) = (edits, HugePages.limits(in: container.resources))
+    oci.mounts = try setup.volumes.volumeMounts(of: reader, environment: &expansion)
+    oci.blockDevices = try setup.volumes.blockDeviceMounts(of: reader)
+    (oci.edits, oci.hugePages) = (edits, HugePages.limitsByPageSize(in: container.resources))
     oci.edits.append(ContainerEdits(deviceVolumesOf: container, in: fields.pod.spec))
     oci.options = try ContainerOptions(of: fields.pod.metadata)
     // Persistent files would bypass the pod's storage limit, and be owned by the IDs of one user
@@ -103,10 +103,10 @@ struct ContainerTemplate: Sendable {
     defaults += (image.environment + edits.environment).compactMap(
       EnvironmentVariable.init(assignment:))
 
-    let directories = [try reader["workingDir"].text() ?? "", image.workingDirectory]
+    let directories = [try reader["workingDir"].optionalText() ?? "", image.workingDirectory]
     let directory = directories.first { !$0.isEmpty } ?? "/"
     var spec = ContainerSpec(
-      name: name, arguments: try arguments(image: image, variables: &expansion),
+      name: name, arguments: try resolveCommandLine(image: image, variables: &expansion),
       environment: (defaults + expansion.variables).deduplicated,
       workingDirectory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory)
     spec.oci = oci
@@ -115,25 +115,25 @@ struct ContainerTemplate: Sendable {
 
   /// `command` replaces the image's entrypoint and its arguments; `args` replaces only the
   /// arguments.
-  private func arguments(
+  private func resolveCommandLine(
     image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
     let command = try variables.expand(
-      all: reader["command"].texts(), field: reader.path + ".command")
-    let args = try variables.expand(all: reader["args"].texts(), field: reader.path + ".args")
+      all: reader["command"].textList(), field: reader.path + ".command")
+    let args = try variables.expand(all: reader["args"].textList(), field: reader.path + ".args")
     // A Dockerfile clears an inherited entrypoint with `ENTRYPOINT [""]`.
     let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
     let arguments =
       command.isEmpty ? entrypoint + (args.isEmpty ? image.command : args) : command + args
     guard !arguments.isEmpty else {
-      throw reader["command"].expected("a command, because the image does not specify one")
+      throw reader["command"].expectationError("a command, because the image does not specify one")
     }
     return arguments
   }
 
   private func ociContainer(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
     var oci = OCIContainer(imageName: imageName, image: image)
-    oci.security = try ContainerSecurity(reader, pod: pod)
+    oci.security = try ContainerSecurityContext(reader, pod: pod)
     if let violation = oci.security.nonRootViolation(imageUser: image.user) {
       throw .unavailable(violation)
     }
@@ -142,9 +142,9 @@ struct ContainerTemplate: Sendable {
     oci.console.closesInputOnce = container.stdinOnce
     oci.console.isTerminal = container.tty
     oci.stopSignal = container.lifecycle?.stopSignal ?? image.stopSignal
-    oci.terminationMessagePath = try reader["terminationMessagePath"].text() ?? ""
-    oci.fallsBackToLogs = try reader["terminationMessagePolicy"].text() == "FallbackToLogsOnError"
-    oci.target = try reader["targetContainerName"].text() ?? ""
+    oci.terminationMessagePath = try reader["terminationMessagePath"].optionalText() ?? ""
+    oci.fallsBackToLogs = try reader["terminationMessagePolicy"].optionalText() == "FallbackToLogsOnError"
+    oci.target = try reader["targetContainerName"].optionalText() ?? ""
     return oci
   }
 }

@@ -3,7 +3,7 @@ public import Base
 
 /// The container settings that the agent handles instead of the supervisor, such as probes, hooks
 /// and restart rules.
-public struct ContainerTraits: Equatable, Sendable {
+public struct ContainerLifecycleSettings: Equatable, Sendable {
   /// The image as specified in the pod.
   public var image = ""
   /// Whether it is an OCI container instead of a host process.

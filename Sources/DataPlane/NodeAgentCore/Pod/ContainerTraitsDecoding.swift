@@ -2,12 +2,12 @@ import Base
 import JSON
 import Objects
 
-extension ContainerTraits {
+extension ContainerLifecycleSettings {
   /// Reads the probes and hooks of a core/v1 Container. Hollow containers have none.
   init(_ reader: PodReader, for decodingContext: PodDecodingContext, containerCount: Int = 1)
     throws(PodError)
   {
-    image = try reader["image"].text() ?? ""
+    image = try reader["image"].optionalText() ?? ""
     if decodingContext.isHollow { return }
     var commands: [String: [String]] = [:]
     do throws(PodError) {
@@ -16,37 +16,37 @@ extension ContainerTraits {
       // `ContainerTemplate` reports the error for this container alone.
       guard decodingContext.runtime == .containers else { throw error }
     }
-    startup = try reader.probe("startupProbe", commands)
-    readiness = try reader.probe("readinessProbe", commands)
+    startup = try reader.readProbe("startupProbe", commands)
+    readiness = try reader.readProbe("readinessProbe", commands)
     do throws(PodError) {
-      liveness = try reader.probe("livenessProbe", commands)
+      liveness = try reader.readProbe("livenessProbe", commands)
     } catch  where decodingContext.runtime == .containers {
       livenessError = error.message(of: .containers)
     }
     let lifecycle = reader["lifecycle"]
-    postStart = try lifecycle.action("postStart", of: reader)
-    preStop = try lifecycle.action("preStop", of: reader)
+    postStart = try lifecycle.readHandlerAction("postStart", of: reader)
+    preStop = try lifecycle.readHandlerAction("preStop", of: reader)
   }
 }
 
 extension PodReader {
   /// Reads a probe. Zero or a missing value selects the default, as in the API server.
-  fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
+  fileprivate func readProbe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
   {
     guard let reader = self[name].ifPresent else { return nil }
-    guard let action = try action(name, of: self) else {
+    guard let action = try readHandlerAction(name, of: self) else {
       throw .unsupported(fields: [reader.path])
     }
     var probe = Probe(commands[name].map(ContainerAction.exec) ?? action)
-    func set(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
-      if let count = try reader[name].count(), count > 0 { probe[keyPath: field] = count }
+    func setIfPositive(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
+      if let count = try reader[name].nonNegativeInt(), count > 0 { probe[keyPath: field] = count }
     }
-    try set(\.initialDelaySeconds, "initialDelaySeconds")
-    try set(\.periodSeconds, "periodSeconds")
-    try set(\.timeoutSeconds, "timeoutSeconds")
-    try set(\.successThreshold, "successThreshold")
-    try set(\.failureThreshold, "failureThreshold")
-    probe.graceSeconds = try reader["terminationGracePeriodSeconds"].seconds()
+    try setIfPositive(\.initialDelaySeconds, "initialDelaySeconds")
+    try setIfPositive(\.periodSeconds, "periodSeconds")
+    try setIfPositive(\.timeoutSeconds, "timeoutSeconds")
+    try setIfPositive(\.successThreshold, "successThreshold")
+    try setIfPositive(\.failureThreshold, "failureThreshold")
+    probe.graceSeconds = try reader["terminationGracePeriodSeconds"].readSeconds()
     return probe
   }
 
@@ -60,7 +60,7 @@ extension PodReader {
     var variables: [EnvironmentVariable] = []
     for variable in try self["env"].list() {
       variables.append(
-        EnvironmentVariable(try variable["name"].requiredText(), try variable["value"].text() ?? "")
+        EnvironmentVariable(try variable["name"].requiredText(), try variable["value"].optionalText() ?? "")
       )
     }
     var expansion = VariableExpansion(variables, containerCount: containerCount)
@@ -68,50 +68,50 @@ extension PodReader {
     for name in names {
       let exec = self[name]["exec"]
       commands[name] = try expansion.expand(
-        all: exec["command"].texts(), field: exec.path + ".command")
+        all: exec["command"].textList(), field: exec.path + ".command")
     }
     return commands
   }
 
   /// Reads the handler in a member, or returns nil if the member is missing. `container` resolves
   /// named ports.
-  fileprivate func action(
+  fileprivate func readHandlerAction(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {
     guard let reader = self[name].ifPresent else { return nil }
     if let exec = reader["exec"].ifPresent {
-      let command = try exec["command"].texts()
+      let command = try exec["command"].textList()
       guard command.first?.isEmpty == false else { throw .missing(field: exec.path + ".command") }
       return .exec(command)
     }
-    if let get = reader["httpGet"].ifPresent { return .httpGet(try get.httpGet(of: container)) }
+    if let get = reader["httpGet"].ifPresent { return .httpGet(try get.readHTTPGetAction(of: container)) }
     if let socket = reader["tcpSocket"].ifPresent {
-      return .tcpSocket(host: try socket["host"].text() ?? "", port: try socket.port(of: container))
+      return .tcpSocket(host: try socket["host"].optionalText() ?? "", port: try socket.resolvePort(of: container))
     }
     if let call = reader["grpc"].ifPresent {
-      return .grpc(port: try call.port(of: container), service: try call["service"].text() ?? "")
+      return .grpc(port: try call.resolvePort(of: container), service: try call["service"].optionalText() ?? "")
     }
     if let sleep = reader["sleep"].ifPresent {
-      return .sleep(seconds: try sleep["seconds"].seconds() ?? 0)
+      return .sleep(seconds: try sleep["seconds"].readSeconds() ?? 0)
     }
     throw .unsupported(fields: [reader.path])
   }
 
-  private func httpGet(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
-    var get = ContainerAction.HTTPGet(port: try port(of: container))
-    get.isSecure = try self["scheme"].text() == "HTTPS"
-    get.host = try self["host"].text() ?? ""
-    let path = Self.escaped(try self["path"].text() ?? "")
+  private func readHTTPGetAction(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
+    var get = ContainerAction.HTTPGet(port: try resolvePort(of: container))
+    get.isSecure = try self["scheme"].optionalText() == "HTTPS"
+    get.host = try self["host"].optionalText() ?? ""
+    let path = Self.percentEncodedPath(try self["path"].optionalText() ?? "")
     get.path = path.hasPrefix(bytes: "/") ? path : "/" + path
     for header in try self["httpHeaders"].list() {
       get.headers.append(
-        EnvironmentVariable(try header["name"].requiredText(), try header["value"].text() ?? ""))
+        EnvironmentVariable(try header["name"].requiredText(), try header["value"].optionalText() ?? ""))
     }
     return get
   }
 
   /// Percent-encodes spaces and non-ASCII bytes, as Go does for the kubelet's URLs.
-  private static func escaped(_ path: String) -> String {
+  private static func percentEncodedPath(_ path: String) -> String {
     path.utf8.map { byte in
       guard !(0x21...0x7E).contains(byte) else { return String(Unicode.Scalar(byte)) }
       return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
@@ -119,7 +119,7 @@ extension PodReader {
   }
 
   /// Reads a port number, or resolves the name of a container port.
-  private func port(of container: PodReader) throws(PodError) -> Int {
+  private func resolvePort(of container: PodReader) throws(PodError) -> Int {
     let portValue = self["port"].ifPresent?.value
     var number = portValue?.int64 ?? portValue?.string.flatMap { Int64($0) }
     if number == nil, let name = portValue?.string {
@@ -127,7 +127,7 @@ extension PodReader {
       number = ports.first { $0.name == name && !name.isEmpty }?.containerPort
     }
     guard let number, (1...65_535).contains(number) else {
-      throw self["port"].expected("a number from 1 to 65535, or the name of a container port")
+      throw self["port"].expectationError("a number from 1 to 65535, or the name of a container port")
     }
     return Int(number)
   }

@@ -17,14 +17,14 @@ public struct Pod: Equatable, Sendable {
   /// Added to a running pod for debugging. Each runs once and does not affect the pod's phase.
   public var ephemeralContainers: [ContainerSpec] = []
   /// Nil for a pod that runs as host processes.
-  var setup: PodSetup?
+  var setup: ContainerPodSetup?
   /// The QoS class for OOM scores if `setup` does not determine it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
   var oomOverride: PodResources.QoSClass?
   /// The node's limit on the pod's processes and threads; nil for no limit.
   var pidsMax: Int64?
   /// The settings of each container, including init containers, by name.
-  public var traits: [String: ContainerTraits] = [:]
+  public var traits: [String: ContainerLifecycleSettings] = [:]
   public var restartPolicy: RestartPolicy
   /// The maximum time that the pod may be active; nil for no limit.
   public var activeDeadlineSeconds: Int?
@@ -59,7 +59,7 @@ public struct Pod: Equatable, Sendable {
     self.isDeleted = isDeleted
   }
 
-  var apiName: PodName { PodName(namespace: namespace, name: name, uid: uid) }
+  var apiName: PodIdentity { PodIdentity(namespace: namespace, name: name, uid: uid) }
 
   var containerNames: [String] { (initContainers + containers + ephemeralContainers).map(\.name) }
 
@@ -85,7 +85,7 @@ public struct Pod: Equatable, Sendable {
     case onFailure = "OnFailure"
     case never = "Never"
 
-    func restarts(after exit: ContainerExit) -> Bool {
+    func shouldRestart(after exit: ContainerExit) -> Bool {
       switch self {
       case .always: true
       case .onFailure: exit.isFailure

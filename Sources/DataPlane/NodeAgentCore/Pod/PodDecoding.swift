@@ -74,7 +74,7 @@ extension Pod {
   ) throws(PodError) {
     let pod = CoreV1.Pod(value: value)
     let (metadata, spec) = (PodReader(value)["metadata"], pod.specReader)
-    let uid = try metadata["uid"].text() ?? key
+    let uid = try metadata["uid"].optionalText() ?? key
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
     var containers = ContainerListDecoder(
       resolver: PodFieldResolver(pod: pod, uid: uid, decodingContext: decodingContext))
@@ -85,44 +85,44 @@ extension Pod {
     let main = try containers.decode(
       try spec["containers"].list(atMost: Self.containersMax), areInitContainers: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
-    guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].text() ?? "Always") else {
+    guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].optionalText() ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
     }
-    let ownGrace = try spec["terminationGracePeriodSeconds"].seconds() ?? Self.graceSecondsDefault
-    let grace = try metadata["deletionGracePeriodSeconds"].seconds() ?? ownGrace
+    let ownGrace = try spec["terminationGracePeriodSeconds"].readSeconds() ?? Self.graceSecondsDefault
+    let grace = try metadata["deletionGracePeriodSeconds"].readSeconds() ?? ownGrace
     self.init(
       name: try metadata["name"].requiredText(),
-      namespace: try metadata["namespace"].text() ?? "default",
+      namespace: try metadata["namespace"].optionalText() ?? "default",
       uid: uid, containers: main, restartPolicy: policy, gracePeriodSeconds: grace,
-      isDeleted: try metadata["deletionTimestamp"].text() != nil)
-    drainSeconds = try PodReader(value)["drainSeconds"].seconds() ?? 0
+      isDeleted: try metadata["deletionTimestamp"].optionalText() != nil)
+    drainSeconds = try PodReader(value)["drainSeconds"].readSeconds() ?? 0
     isDrained = value["drained"] == true
     initContainers = initSpecs
     ephemeralContainers = try containers.decodeEphemeral(try spec["ephemeralContainers"].list())
     traits = containers.traits
-    oomOverride = Self.oomOverride(spec, runtime: decodingContext.runtime)
+    oomOverride = Self.oomQoSClassOverride(spec, runtime: decodingContext.runtime)
     pidsMax = decodingContext.podPIDsMax
     let stop = pod.metadata.annotations[ContainerControl.stopAnnotation]
     stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
     activeDeadlineSeconds = try decodingContext.decodeOrSkip(
       isStarted: decodingContext.isAdopted, otherwise: nil
     ) {
-      () throws(PodError) in try spec["activeDeadlineSeconds"].seconds()
+      () throws(PodError) in try spec["activeDeadlineSeconds"].readSeconds()
     }
     if decodingContext.runtime == .containers {
-      setup = try PodSetup(
-        decodingContext.isHollow ? PodSetup.strippedForHollowNode(pod) : pod, name: apiName,
+      setup = try ContainerPodSetup(
+        decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod, name: apiName,
         clusterDomain: decodingContext.clusterDomain)
     }
     guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }
     if RuntimeClass.chosen(by: pod) == .containers {
       throw .unsupported(fields: ["spec.runtimeClassName"])
     }
-    let unsupported = ProcessFields.unsupported(in: pod.spec)
+    let unsupported = HostProcessFieldSupport.unsupportedFieldPaths(in: pod.spec)
     if !unsupported.isEmpty { throw .unsupported(fields: unsupported) }
   }
 
-  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources
+  private static func oomQoSClassOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources
     .QoSClass?
   {
     if CoreV1.PodSpec(spec).priorityClassName == "system-node-critical" { return .guaranteed }
@@ -177,7 +177,7 @@ struct PodSpecSummary: Equatable, Sendable {
 /// Decodes a pod's containers, and checks that their names are unique.
 private struct ContainerListDecoder {
   let resolver: PodFieldResolver
-  private(set) var traits: [String: ContainerTraits] = [:]
+  private(set) var traits: [String: ContainerLifecycleSettings] = [:]
 
   init(resolver: PodFieldResolver) {
     self.resolver = resolver
@@ -192,24 +192,24 @@ private struct ContainerListDecoder {
       let spec =
         try isProcess ? ContainerSpec(reader, resolver: resolver) : ContainerSpec(namedBy: reader)
       let container = CoreV1.Container(reader)
-      var fallback = ContainerTraits()
+      var fallback = ContainerLifecycleSettings()
       fallback.image = container.image
       let isStarted = resolver.decodingContext.startedEnvironments[spec.name] != nil
       var containerTraits = try resolver.decodingContext.decodeOrSkip(
         isStarted: isStarted, otherwise: fallback
       ) {
         () throws(PodError) in
-        try ContainerTraits(
+        try ContainerLifecycleSettings(
           reader, for: resolver.decodingContext, containerCount: resolver.containerCount)
       }
-      let policy = try reader["restartPolicy"].text()
+      let policy = try reader["restartPolicy"].optionalText()
       containerTraits.isSidecar = areInitContainers && policy == "Always"
       containerTraits.isOCIContainer = !isProcess
       containerTraits.restartPolicy = policy.flatMap(Pod.RestartPolicy.init)
       containerTraits.restartRules = container.restartPolicyRules
       containerTraits.isAwaitedByClient =
         container.stdinOnce && ["", "Always"].contains(resolver.pod.spec.restartPolicy)
-      try add(containerTraits, named: spec.name, by: reader)
+      try addContainer(containerTraits, named: spec.name, by: reader)
       specs.append(spec)
     }
     return specs
@@ -220,19 +220,19 @@ private struct ContainerListDecoder {
   mutating func decodeEphemeral(_ readers: [PodReader]) throws(PodError) -> [ContainerSpec] {
     try readers.map { reader throws(PodError) in
       let spec = try ContainerSpec(namedBy: reader)
-      var containerTraits = ContainerTraits()
+      var containerTraits = ContainerLifecycleSettings()
       containerTraits.image = CoreV1.Container(reader).image
       containerTraits.isOCIContainer = true
-      try add(containerTraits, named: spec.name, by: reader)
+      try addContainer(containerTraits, named: spec.name, by: reader)
       return spec
     }
   }
 
-  private mutating func add(
-    _ containerTraits: ContainerTraits, named name: String, by reader: PodReader
+  private mutating func addContainer(
+    _ containerTraits: ContainerLifecycleSettings, named name: String, by reader: PodReader
   ) throws(PodError) {
     guard traits.updateValue(containerTraits, forKey: name) == nil else {
-      throw reader["name"].expected("a unique container name")
+      throw reader["name"].expectationError("a unique container name")
     }
   }
 }
@@ -240,8 +240,8 @@ private struct ContainerListDecoder {
 extension ContainerSpec {
   fileprivate init(namedBy reader: PodReader) throws(PodError) {
     let name = try reader["name"].requiredText()
-    guard Self.isLabel(name) else {
-      throw reader["name"].expected("an RFC 1123 label")
+    guard Self.isDNSLabel(name) else {
+      throw reader["name"].expectationError("an RFC 1123 label")
     }
     self.init(name: name, arguments: [])
   }
@@ -250,15 +250,15 @@ extension ContainerSpec {
   fileprivate init(_ reader: PodReader, resolver: PodFieldResolver) throws(PodError) {
     let name = try Self(namedBy: reader).name
     let isHollow = resolver.decodingContext.isHollow
-    var environment = try resolver.environment(of: reader)
-    var arguments = try reader["command"].texts() + reader["args"].texts()
+    var environment = try resolver.resolveEnvironment(of: reader)
+    var arguments = try reader["command"].textList() + reader["args"].textList()
     if isHollow, arguments.first?.isEmpty ?? true { arguments = [name] }
     guard let first = arguments.first, !first.isEmpty else {
       throw .missing(field: reader.path + ".command")
     }
-    let workingDirectory = try reader["workingDir"].text()
+    let workingDirectory = try reader["workingDir"].optionalText()
     if let workingDirectory, !workingDirectory.hasPrefix(bytes: "/") {
-      throw reader["workingDir"].expected("an absolute path")
+      throw reader["workingDir"].expectationError("an absolute path")
     }
     let limits = reader["resources"]["limits"]
     arguments = try environment.expand(all: arguments, field: reader.path + ".command")
@@ -266,11 +266,11 @@ extension ContainerSpec {
       name: name, arguments: arguments, environment: environment.variables,
       workingDirectory: workingDirectory,
       limits: ResourceLimits(
-        cpuMillicores: try limits["cpu"].quantity()?.milliValue,
-        memoryBytes: try limits["memory"].quantity()?.value))
+        cpuMillicores: try limits["cpu"].readQuantity()?.milliValue,
+        memoryBytes: try limits["memory"].readQuantity()?.value))
   }
 
-  private static func isLabel(_ text: String) -> Bool {
+  private static func isDNSLabel(_ text: String) -> Bool {
     let isPlain = text.utf8.allSatisfy { byte in
       (byte >= UInt8(ascii: "a") && byte <= UInt8(ascii: "z"))
         || (byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")) || byte == UInt8(ascii: "-")

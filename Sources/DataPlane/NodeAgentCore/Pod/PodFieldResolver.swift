@@ -14,7 +14,7 @@ struct PodFieldResolver {
 
   /// Returns `base` followed by the container's variables, which may refer to it and override it. A
   /// host process keeps the variables of its first start, even if their sources change.
-  func environment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
+  func resolveEnvironment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
     -> VariableExpansion
   {
     let declared = CoreV1.Container(container)
@@ -25,41 +25,41 @@ struct PodFieldResolver {
     }
     var environment = VariableExpansion(containerCount: containerCount)
     for variable in base {
-      try environment.define(variable.name, variable.value, field: "spec.enableServiceLinks")
+      try environment.defineVariable(variable.name, variable.value, field: "spec.enableServiceLinks")
     }
     try addEnvFrom(of: container, to: &environment)
     for element in try container["env"].list() {
       let name = try element["name"].requiredText()
       guard let source = element["valueFrom"].ifPresent else {
-        let text = try element["value"].text() ?? ""
+        let text = try element["value"].optionalText() ?? ""
         let value = try environment.expand(text, field: element.path)
-        try environment.define(name, value, field: element.path)
+        try environment.defineVariable(name, value, field: element.path)
         continue
       }
-      if let value = try value(of: source, for: container) {
-        try environment.define(name, value, field: element.path)
+      if let value = try resolveValue(of: source, for: container) {
+        try environment.defineVariable(name, value, field: element.path)
       }
     }
     return environment
   }
 
   /// Returns nil if the variable must not be set.
-  private func value(
+  private func resolveValue(
     of source: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
     if let reader = source["fieldRef"].ifPresent {
       let path = try reader["fieldPath"].requiredText()
-      guard let value = self.field(path) else {
-        throw reader["fieldPath"].expected("a field that the downward API supports")
+      guard let value = self.downwardAPIValue(path) else {
+        throw reader["fieldPath"].expectationError("a field that the downward API supports")
       }
       return value
     }
     if let reader = source["resourceFieldRef"].ifPresent {
-      if let amount = try amount(reader, for: container) { return amount }
+      if let amount = try resolveResourceField(reader, for: container) { return amount }
     }
     for (name, kind) in [("configMapKeyRef", Kind.configMap), ("secretKeyRef", .secret)] {
       guard let reader = source[name].ifPresent else { continue }
-      return try entry(reader, of: kind)
+      return try referencedKeyValue(reader, of: kind)
     }
     if let selector = CoreV1.EnvVarSource(source).fileKeyRef,
       let files = decodingContext.files
@@ -82,18 +82,18 @@ struct PodFieldResolver {
 
   /// Returns an object's data. Returns nil if the object is optional and missing, has not been read
   /// yet, or the node is hollow.
-  private func values(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
+  private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
     guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
     let name = try reader["name"].requiredText()
-    if let key = PodSources.key(kind, name, in: namespace), let values = sources[key] {
+    if let key = PodConfigSources.key(kind, name, in: namespace), let values = sources[key] {
       return values
     }
     if CoreV1.ConfigMapEnvSource(reader).optional == true { return nil }
     throw .unavailable("\(kind == .secret ? "secret" : "configmap") \"\(name)\" not found")
   }
 
-  private func entry(_ reader: PodReader, of kind: Kind) throws(PodError) -> String? {
-    guard let values = try values(reader, of: kind) else { return nil }
+  private func referencedKeyValue(_ reader: PodReader, of kind: Kind) throws(PodError) -> String? {
+    guard let values = try referencedData(reader, of: kind) else { return nil }
     let entry = try reader["key"].requiredText()
     let name = try reader["name"].requiredText()
     let keyDescription =
@@ -102,7 +102,7 @@ struct PodFieldResolver {
       if CoreV1.ConfigMapKeySelector(reader).optional == true { return nil }
       throw .unavailable("couldn't find " + keyDescription)
     }
-    guard value.utf8 != nil, let text = Self.text(value) else {
+    guard value.utf8 != nil, let text = Self.textIfNoNUL(value) else {
       throw .unavailable(
         keyDescription
           + " is binary data and cannot be used in an environment variable: mount it as a volume")
@@ -115,16 +115,16 @@ struct PodFieldResolver {
     throws(PodError)
   {
     for source in try container["envFrom"].list() {
-      let prefix = try source["prefix"].text() ?? ""
+      let prefix = try source["prefix"].optionalText() ?? ""
       for (name, kind) in [("configMapRef", Kind.configMap), ("secretRef", .secret)] {
         guard let reader = source[name].ifPresent else { continue }
-        guard let values = try values(reader, of: kind) else { continue }
+        guard let values = try referencedData(reader, of: kind) else { continue }
         for (entry, bytes) in values.sorted(by: { $0.key < $1.key }) {
           let name = prefix + entry
-          if let value = Self.text(bytes), Self.isName(name) {
-            try environment.define(name, value, field: source.path)
+          if let value = Self.textIfNoNUL(bytes), Self.isValidVariableName(name) {
+            try environment.defineVariable(name, value, field: source.path)
           } else {
-            try environment.count(bytes: name.utf8.count + bytes.count, field: source.path)
+            try environment.countAgainstLimit(bytes: name.utf8.count + bytes.count, field: source.path)
           }
         }
       }
@@ -133,13 +133,13 @@ struct PodFieldResolver {
   }
 
   /// Returns nil for a value that contains a NUL byte, which would terminate a variable.
-  private static func text(_ value: Bytes) -> String? {
+  private static func textIfNoNUL(_ value: Bytes) -> String? {
     let text = value.text
     return text.utf8.contains(0) ? nil : text
   }
 
   /// Kubernetes' relaxed rule for variable names (IsRelaxedEnvVarName).
-  private static func isName(_ text: String) -> Bool {
+  private static func isValidVariableName(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "=") }
   }
 
@@ -147,7 +147,7 @@ struct PodFieldResolver {
 
   /// Returns a downward API field (the kubelet's podFieldSelectorRuntimeValue), or nil for an
   /// unsupported path.
-  func field(_ path: String) -> String? {
+  func downwardAPIValue(_ path: String) -> String? {
     let metadata = pod.metadata
     switch path {
     case "metadata.name": return metadata.name
@@ -173,22 +173,22 @@ struct PodFieldResolver {
 
   /// Resolves a `resourceFieldRef` such as `limits.cpu` in units of the divisor, rounded up. A
   /// missing limit defaults to the node's allocatable amount.
-  func amount(
+  func resolveResourceField(
     _ reader: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
     let path = try reader["resource"].requiredText()
-    let name = try reader["containerName"].text() ?? ""
+    let name = try reader["containerName"].optionalText() ?? ""
     let all = pod.spec.containers + pod.spec.initContainers
     let target = name.isEmpty ? CoreV1.Container(container) : all.first { $0.name == name }
     guard let target else {
-      throw reader["containerName"].expected("the name of a container in the pod")
+      throw reader["containerName"].expectationError("the name of a container in the pod")
     }
     // The API server writes "0" if no divisor was specified.
     let specified = CoreV1.ResourceFieldSelector(reader).divisor ?? Quantity(1)
     let divisor = specified > .zero ? specified : Quantity(1)
     let parts = path.split(byte: ".", maxSplits: 1).map(String.init)
     guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
-      throw reader["resource"].expected("a resource such as limits.cpu")
+      throw reader["resource"].expectationError("a resource such as limits.cpu")
     }
     let isLimit = parts[0] == "limits"
     let amounts = ResourceAmounts(isLimit ? target.resources.limits : target.resources.requests)
@@ -198,24 +198,24 @@ struct PodFieldResolver {
     case "cpu":
       let defaultLimit = podLimits["cpu"]?.milliValue ?? decodingContext.allocatable.cpuMilli
       let milli = amounts.cpuMilli == 0 && isLimit ? defaultLimit : amounts.cpuMilli
-      return Self.quotient(milli, divisor.milliValue)
+      return Self.roundedUpQuotientText(milli, divisor.milliValue)
     case "memory":
       let defaultLimit = podLimits["memory"]?.value ?? decodingContext.allocatable.memoryBytes
       let bytes = amounts.memoryBytes == 0 && isLimit ? defaultLimit : amounts.memoryBytes
-      return Self.quotient(bytes, divisor.value)
+      return Self.roundedUpQuotientText(bytes, divisor.value)
     case "ephemeral-storage":
       let containerBytes = amounts.ephemeralStorageBytes
       let bytes =
         containerBytes == 0 && isLimit
         ? decodingContext.allocatable.ephemeralStorageBytes : containerBytes
-      return Self.quotient(bytes, divisor.value)
+      return Self.roundedUpQuotientText(bytes, divisor.value)
     case let name where name.hasPrefix("hugepages-"):
-      return Self.quotient(amounts.amount(of: name), divisor.value)
+      return Self.roundedUpQuotientText(amounts.amount(of: name), divisor.value)
     default: return nil
     }
   }
 
-  private static func quotient(_ amount: Int64, _ divisor: Int64) -> String {
+  private static func roundedUpQuotientText(_ amount: Int64, _ divisor: Int64) -> String {
     let divisor = max(1, divisor)
     return "\(amount / divisor + (amount % divisor == 0 ? 0 : 1))"
   }

@@ -20,50 +20,50 @@ extension CoreV1.Pod {
 }
 
 extension PodReader {
-  func text() throws(PodError) -> String? { try ifPresent?.read("a string", Self.withoutNUL) }
+  func optionalText() throws(PodError) -> String? { try ifPresent?.convertValue("a string", Self.stringIfNoNUL) }
 
   func requiredText() throws(PodError) -> String {
-    guard let text = try text(), !text.isEmpty else { throw .missing(field: path) }
+    guard let text = try optionalText(), !text.isEmpty else { throw .missing(field: path) }
     return text
   }
 
-  func texts() throws(PodError) -> [String] {
-    let values = try ifPresent?.read("a list of strings", \.array) ?? []
+  func textList() throws(PodError) -> [String] {
+    let values = try ifPresent?.convertValue("a list of strings", \.array) ?? []
     return try values.indices.map { index throws(PodError) in
-      guard let text = Self.withoutNUL(values[index]) else {
-        throw elements[index].expected("a string")
+      guard let text = Self.stringIfNoNUL(values[index]) else {
+        throw elements[index].expectationError("a string")
       }
       return text
     }
   }
 
   /// Returns a string that is safe to pass to the kernel.
-  private static func withoutNUL(_ value: JSONValue) -> String? {
+  private static func stringIfNoNUL(_ value: JSONValue) -> String? {
     value.string.flatMap { $0.utf8.contains(0) ? nil : $0 }
   }
 
-  func count() throws(PodError) -> Int? {
-    try ifPresent?.read("a non-negative integer") { value in
+  func nonNegativeInt() throws(PodError) -> Int? {
+    try ifPresent?.convertValue("a non-negative integer") { value in
       value.int64.flatMap { (0...Int64(Int32.max)).contains($0) ? Int($0) : nil }
     }
   }
 
   /// Reads a 64-bit number of seconds, limited to 68 years so that deadlines cannot overflow.
-  func seconds() throws(PodError) -> Int? {
+  func readSeconds() throws(PodError) -> Int? {
     if let seconds = value.int64, seconds > Int32.max { return Int(Int32.max) }
-    return try count()
+    return try nonNegativeInt()
   }
 
-  func quantity() throws(PodError) -> Quantity? {
-    try ifPresent?.read("a quantity such as 500m or 64Mi") { value in
+  func readQuantity() throws(PodError) -> Quantity? {
+    try ifPresent?.convertValue("a quantity such as 500m or 64Mi") { value in
       Quantity(json: value).flatMap { $0 > .zero ? $0 : nil }
     }
   }
 
-  func enumCase<Case: RawRepresentable<String>>() throws(PodError) -> Case? {
-    guard let text = try text() else { return nil }
+  func readEnumCase<Case: RawRepresentable<String>>() throws(PodError) -> Case? {
+    guard let text = try optionalText() else { return nil }
     if let enumCase = Case(rawValue: text) { return enumCase }
-    throw expected(
+    throw expectationError(
       "a supported value, not \"\(text)\"; "
         + "run `kubectl explain` on this field to list the values")
   }
@@ -74,7 +74,7 @@ extension PodReader {
   }
 
   /// Returns the paths of the unknown members that are neither null nor an empty list.
-  func fields(excluding known: Set<String>) -> [String] {
+  func unknownFieldPaths(excluding known: Set<String>) -> [String] {
     memberNames.filter { !known.contains($0) && value[$0] != [] }.map { self[$0].path }
   }
 }

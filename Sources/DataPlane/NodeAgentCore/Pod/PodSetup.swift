@@ -4,7 +4,7 @@ import Objects
 
 /// The parts of a pod that only OCI containers need. It is a class because pods are copied for each
 /// plan.
-final class PodSetup: Sendable {
+final class ContainerPodSetup: Sendable {
   let sandbox: SandboxSpec
   let volumes: PodVolumeSet
   let storage: EphemeralStorageLimits
@@ -18,18 +18,18 @@ final class PodSetup: Sendable {
 
   static let containerLists = ["initContainers", "containers", "ephemeralContainers"]
 
-  init(_ pod: CoreV1.Pod, name: PodName, clusterDomain: String) throws(PodError) {
+  init(_ pod: CoreV1.Pod, name: PodIdentity, clusterDomain: String) throws(PodError) {
     let spec = pod.specReader
-    try ContainerFields.check(pod: spec)
+    try SupportedContainerFields.checkSupported(pod: spec)
     self.pod = pod
     var sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
     sandbox.bandwidth = PodBandwidth(annotations: pod.metadata.annotations)
-    sandbox.privateAddresses = try PrivateAddress.all(in: pod.metadata.annotations)
+    sandbox.privateAddresses = try PrivateAddressRequest.parseRequests(in: pod.metadata.annotations)
     self.sandbox = sandbox
     volumes = try PodVolumeSet(pod, name: name)
     storage = try EphemeralStorageLimits(spec)
     resources = try PodResources(spec)
-    let share = try PodResourceShare(spec)
+    let share = try InheritedPodResources(spec)
     var templates: [ContainerTemplate] = []
     for list in Self.containerLists {
       for container in try spec[list].list() {
@@ -39,20 +39,20 @@ final class PodSetup: Sendable {
     self.templates = templates
     var seen: Set<ObjectKey> = []
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
-      PodSources.key(.secret, CoreV1.LocalObjectReference($0).name, in: name.namespace)
+      PodConfigSources.key(.secret, CoreV1.LocalObjectReference($0).name, in: name.namespace)
     }.filter { seen.insert($0).inserted }
-    sources = PodSources.keys(of: pod.spec, in: name.namespace) + volumes.sources + pullSecrets
+    sources = PodConfigSources.environmentSourceKeys(of: pod.spec, in: name.namespace) + volumes.sources + pullSecrets
   }
 
   /// Whether the pod reads only the default service account token and CA bundle from the cluster.
   var readsOnlyAPIAccess: Bool {
-    sources.map(\.name) == [PodSources.rootCertificates] && volumes.tokens.count == 1
+    sources.map(\.name) == [PodConfigSources.rootCertificates] && volumes.tokens.count == 1
   }
 
   subscript(container: String) -> ContainerTemplate? { templates.first { $0.name == container } }
 
   /// Returns the contents of the image pull Secrets; nil until they have been read.
-  func pullSecrets(in sources: SourceContents?) -> [Bytes]? {
+  func pullSecrets(in sources: ConfigSourceContents?) -> [Bytes]? {
     guard sources != nil || pullSecrets.isEmpty else { return nil }
     return pullSecrets.compactMap { key in
       sources?.files[key].flatMap { $0[".dockerconfigjson"] ?? $0[".dockercfg"] }
@@ -75,7 +75,7 @@ final class PodSetup: Sendable {
       container: template.name, counts: template.deviceCounts,
       predecessors: Set(precedingContainers.filter { !$0.isSidecar }.map(\.name)),
       claims: Result { () throws(HostFailure) in
-        try ClaimUse.all(of: template.container, in: pod)
+        try ContainerClaimUse.claimUses(of: template.container, in: pod)
       })
   }
 
@@ -97,8 +97,8 @@ final class PodSetup: Sendable {
   }
 }
 
-extension PodSetup: Hashable {
-  static func == (left: PodSetup, right: PodSetup) -> Bool { left.pod == right.pod }
+extension ContainerPodSetup: Hashable {
+  static func == (left: ContainerPodSetup, right: ContainerPodSetup) -> Bool { left.pod == right.pod }
 
   func hash(into hasher: inout Hasher) { hasher.combine(pod.json) }
 }

@@ -4,7 +4,7 @@ import Objects
 /// Finds the pod fields that host processes do not support. A field is listed here if it is
 /// supported or does not affect what runs. Any other field is rejected by name, including those
 /// that later versions of Kubernetes add.
-enum ProcessFields {
+enum HostProcessFieldSupport {
   /// Fields that are supported, or that only the scheduler and reconcilers use.
   static let podFields: Set<String> = [
     "activeDeadlineSeconds", "affinity", "automountServiceAccountToken", "containers",
@@ -37,8 +37,8 @@ enum ProcessFields {
   ]
 
   /// Returns the paths of the fields that host processes do not support, in order.
-  static func unsupported(in spec: CoreV1.PodSpec) -> [String] {
-    let tokens = tokenVolumes(spec)
+  static func unsupportedFieldPaths(in spec: CoreV1.PodSpec) -> [String] {
+    let tokens = tokenVolumeNames(spec)
     var fields: [String] = []
     for member in spec.json.members where !podFields.contains(member.name) {
       let path = "spec.\(member.name)"
@@ -48,19 +48,19 @@ enum ProcessFields {
         where !tokens.contains(CoreV1.Volume(value: volume).name) {
           fields.append("\(path)[\(index)]")
         }
-      case "securityContext": fields += security(member.value, path)
-      default: if !isDefault(member) { fields.append(path) }
+      case "securityContext": fields += unsupportedSecurityFields(member.value, path)
+      default: if !hasDefaultValue(member) { fields.append(path) }
       }
     }
     for list in ["initContainers", "containers"] {
       for (index, container) in (spec.json[list]?.array ?? []).enumerated() {
-        fields += unsupported(inContainer: container, "spec.\(list)[\(index)]", tokens: tokens)
+        fields += unsupportedFieldPaths(inContainer: container, "spec.\(list)[\(index)]", tokens: tokens)
       }
     }
     return fields
   }
 
-  private static func unsupported(
+  private static func unsupportedFieldPaths(
     inContainer container: JSONValue, _ containerPath: String, tokens: Set<String>
   ) -> [String] {
     var fields: [String] = []
@@ -72,13 +72,13 @@ enum ProcessFields {
         where !tokens.contains(CoreV1.VolumeMount(value: mount).name) {
           fields.append("\(path)[\(index)]")
         }
-      case "securityContext": fields += security(member.value, path)
+      case "securityContext": fields += unsupportedSecurityFields(member.value, path)
       case "lifecycle":
         for hook in member.value.object?.members ?? []
-        where !["postStart", "preStop"].contains(hook.name) && !isDefault(hook) {
+        where !["postStart", "preStop"].contains(hook.name) && !hasDefaultValue(hook) {
           fields.append("\(path).\(hook.name)")
         }
-      default: if !isDefault(member) { fields.append(path) }
+      default: if !hasDefaultValue(member) { fields.append(path) }
       }
     }
     return fields
@@ -86,19 +86,19 @@ enum ProcessFields {
 
   /// Returns the token volumes that ServiceAccount admission adds to every pod. Rejecting them
   /// would reject all pods.
-  private static func tokenVolumes(_ spec: CoreV1.PodSpec) -> Set<String> {
+  private static func tokenVolumeNames(_ spec: CoreV1.PodSpec) -> Set<String> {
     let names = spec.volumes.filter { $0.projected != nil }.map(\.name)
     return Set(names.filter { $0.hasPrefix("kube-api-access-") })
   }
 
-  private static func security(_ context: JSONValue, _ path: String) -> [String] {
+  private static func unsupportedSecurityFields(_ context: JSONValue, _ path: String) -> [String] {
     (context.object?.members ?? []).filter { member in
-      !isDefault(member) && member.value["type"]?.string != "Unconfined"
+      !hasDefaultValue(member) && member.value["type"]?.string != "Unconfined"
     }.map { "\(path).\($0.name)" }
   }
 
   /// Whether the field is empty, or has the value that a host process has anyway.
-  static func isDefault(_ member: JSONObject.Member) -> Bool {
+  static func hasDefaultValue(_ member: JSONObject.Member) -> Bool {
     if let flag = member.value.bool { return flag == defaultFlags[member.name] ?? false }
     if let text = member.value.string {
       return text.isEmpty || defaultValues[member.name]?.contains(text) == true

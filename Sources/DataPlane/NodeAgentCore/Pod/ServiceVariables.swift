@@ -3,14 +3,14 @@ import NetworkModel
 
 /// The environment variables with which a container finds Services without DNS, including those of
 /// Docker links. `ServiceLinks` describes their source.
-enum ServiceVariables {
+enum ServiceEnvironmentVariables {
   private struct Port {
     let number: Int64
     let transport: String
     let name: String
   }
 
-  static func of(_ pod: JSONValue) -> [EnvironmentVariable] {
+  static func makeVariables(_ pod: JSONValue) -> [EnvironmentVariable] {
     (pod[ServiceLinks.member]?.object?.members ?? []).flatMap {
       service -> [EnvironmentVariable] in
       guard let address = service.value[0]?.string else { return [] }
@@ -18,14 +18,14 @@ enum ServiceVariables {
         guard let number = port[0]?.int64, let transport = port[1]?.string else { return nil }
         return Port(number: number, transport: transport.lowercased(), name: port[2]?.string ?? "")
       }
-      return values(address, ports).map { suffix, value in
+      return variableSuffixesAndValues(address, ports).map { suffix, value in
         let name = "\(service.name)_\(suffix)".uppercased().map { $0 == "-" ? "_" : $0 }
         return EnvironmentVariable(String(name), value)
       }
     }
   }
 
-  private static func values(_ address: String, _ ports: [Port]) -> [(String, String)] {
+  private static func variableSuffixesAndValues(_ address: String, _ ports: [Port]) -> [(String, String)] {
     guard let first = ports.first else { return [] }
     let host = address.contains(":") ? "[\(address)]" : address
     func url(_ port: Port) -> String { "\(port.transport)://\(host):\(port.number)" }

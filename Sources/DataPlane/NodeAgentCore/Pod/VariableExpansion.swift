@@ -27,10 +27,10 @@ struct VariableExpansion {
     for variable in known { values[variable.name] = variable.value }
   }
 
-  mutating func define(_ name: String, _ value: String, field: String) throws(PodError) {
+  mutating func defineVariable(_ name: String, _ value: String, field: String) throws(PodError) {
     let bytes = name.utf8.count + 1 + value.utf8.count
-    guard bytes <= Self.stringBytesMax else { throw Self.tooLong(field) }
-    try count(bytes: bytes, field: field)
+    guard bytes <= Self.stringBytesMax else { throw Self.tooLongError(field) }
+    try countAgainstLimit(bytes: bytes, field: field)
     variables.append(EnvironmentVariable(name, value))
     values[name] = value
   }
@@ -41,7 +41,7 @@ struct VariableExpansion {
   }
 
   /// Counts one string against the limit.
-  mutating func count(bytes: Int, field: String) throws(PodError) {
+  mutating func countAgainstLimit(bytes: Int, field: String) throws(PodError) {
     usedBytes += bytes + Self.overheadBytes
     guard usedBytes > bytesMax else { return }
     throw .invalid(
@@ -55,7 +55,7 @@ struct VariableExpansion {
     var expanded: [String] = []
     for argument in arguments {
       let text = try expand(argument, field: field)
-      try count(bytes: text.utf8.count, field: field)
+      try countAgainstLimit(bytes: text.utf8.count, field: field)
       expanded.append(text)
     }
     return expanded
@@ -89,11 +89,11 @@ struct VariableExpansion {
       }
     }
     output += Substring(rest)
-    guard output.utf8.count <= Self.stringBytesMax else { throw Self.tooLong(field) }
+    guard output.utf8.count <= Self.stringBytesMax else { throw Self.tooLongError(field) }
     return output
   }
 
-  private static func tooLong(_ field: String) -> PodError {
+  private static func tooLongError(_ field: String) -> PodError {
     .invalid(
       field: field,
       expected: "less than 128 KiB after expansion (a Linux limit): mount large values as a volume")

@@ -22,7 +22,7 @@ public struct VolumeEnvironmentFile: Hashable, Sendable {
     let bytes = contents.array
     var rest = bytes[...]
     func skipBlanks() { rest = rest.drop { " \t\r".utf8.contains($0) } }
-    func malformed() -> PodError {
+    func malformedLineError() -> PodError {
       let line = 1 + bytes[..<rest.startIndex].count { $0 == newline }
       return .unavailable(
         "line \(line) of \(path) in the volume \(volume) must have the form NAME='value'")
@@ -32,17 +32,17 @@ public struct VolumeEnvironmentFile: Hashable, Sendable {
       if let first = rest.first, first != newline, first != UInt8(ascii: "#") {
         let key = rest.prefix { !"= \t\n".utf8.contains($0) }
         rest = rest.dropFirst(key.count)
-        guard !key.isEmpty, rest.first == UInt8(ascii: "=") else { throw malformed() }
+        guard !key.isEmpty, rest.first == UInt8(ascii: "=") else { throw malformedLineError() }
         rest = rest.dropFirst()
         var value: ArraySlice<UInt8> = []
         if rest.first == quote {
-          guard let end = rest.dropFirst().firstIndex(of: quote) else { throw malformed() }
+          guard let end = rest.dropFirst().firstIndex(of: quote) else { throw malformedLineError() }
           (value, rest) = (rest[(rest.startIndex + 1)..<end], rest[(end + 1)...])
         }
         skipBlanks()
         guard rest.isEmpty || rest.first == newline || rest.first == UInt8(ascii: "#"),
           !value.contains(0)
-        else { throw malformed() }
+        else { throw malformedLineError() }
         if key.elementsEqual(name.utf8) { return String(decoding: value, as: UTF8.self) }
       }
       rest = rest.drop { $0 != newline }.dropFirst()

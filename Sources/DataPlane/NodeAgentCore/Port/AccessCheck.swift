@@ -9,7 +9,7 @@ import JSON
 ///     certificate ------------+--> SubjectAccessReview for each
 ///                                  permission --+-- none allowed --> 403
 ///                                               \-- one allowed ---> allow
-public struct AccessCheck: Sendable {
+public struct RequestAccessCheck: Sendable {
   private let node: String
   private let permissions: [NodePermission]
   private var state: State
@@ -22,7 +22,7 @@ public struct AccessCheck: Sendable {
     case allowed
   }
 
-  public enum Step: Equatable, Sendable {
+  public enum AccessCheckAction: Equatable, Sendable {
     case allow
     case reject(AgentPortError)
     /// Send the review, and pass its result to `handle`.
@@ -51,7 +51,7 @@ public struct AccessCheck: Sendable {
     state = .authorizing(user: ["username": .string(user), "groups": all], index: 0)
   }
 
-  public var next: Step {
+  public var next: AccessCheckAction {
     switch state {
     case .allowed: return .allow
     case .unauthenticated(let reason):

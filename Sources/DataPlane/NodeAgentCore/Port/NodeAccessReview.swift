@@ -17,7 +17,7 @@ public struct NodeAccessReview: Equatable, Sendable {
   /// Without audiences in the review, only tokens for the API server itself are accepted.
   init(token: String) {
     isTokenReview = true
-    call = Self.call("authentication", "TokenReview", ["token": .string(token)])
+    call = Self.makeReviewCall("authentication", "TokenReview", ["token": .string(token)])
   }
 
   init(_ permission: NodePermission, of user: JSONValue, on node: String) {
@@ -29,10 +29,10 @@ public struct NodeAccessReview: Equatable, Sendable {
       "verb": .string(permission.verb), "version": "v1", "resource": "nodes",
       "subresource": .string(permission.subresource), "name": .string(node),
     ]
-    call = Self.call("authorization", "SubjectAccessReview", .object(spec))
+    call = Self.makeReviewCall("authorization", "SubjectAccessReview", .object(spec))
   }
 
-  private static func call(_ group: String, _ kind: String, _ spec: JSONValue) -> APICall {
+  private static func makeReviewCall(_ group: String, _ kind: String, _ spec: JSONValue) -> APICall {
     let version = "\(group).k8s.io/v1"
     return .create(
       ["apiVersion": .string(version), "kind": .string(kind), "spec": spec],
@@ -40,7 +40,7 @@ public struct NodeAccessReview: Equatable, Sendable {
   }
 
   /// Parses the API server's response. Throws if it does not contain a decision.
-  public func result(status code: Int, body: Bytes) throws(HostFailure) -> Result {
+  public func parseResult(status code: Int, body: Bytes) throws(HostFailure) -> Result {
     let response: JSONValue
     do {
       response = try JSONValue(parsing: body)

@@ -6,7 +6,7 @@ public struct NodePermission: Hashable, Sendable {
   /// Returns the permissions, any one of which authorizes the request. `path` contains the segments
   /// by which the request is routed. The mapping follows "Kubelet authentication/authorization" in
   /// the Kubernetes documentation.
-  public static func alternatives(isGet: Bool, path: [String]) -> [NodePermission] {
+  public static func sufficientPermissions(isGet: Bool, path: [String]) -> [NodePermission] {
     var verb = isGet ? "get" : "create"
     var subresources = ["proxy"]
     switch path.first {

@@ -7,11 +7,11 @@ public struct PodListing: Sendable {
   fileprivate let pods: [(desired: Bytes, report: PodReport)]
 
   /// The core/v1 PodList of all pods. This parses every spec, so call it on a worker thread.
-  public var json: JSONValue { Self.list(pods.map(Self.pod)) }
+  public var json: JSONValue { Self.makePodList(pods.map(Self.makePodJSON)) }
 
   /// Returns the PodList of `/runningpods`, which has only names and images.
-  public static func json(ofRunning pods: [RunningPod]) -> JSONValue {
-    list(
+  public static func podListJSON(ofRunning pods: [RunningPod]) -> JSONValue {
+    makePodList(
       pods.map { pod in
         let containers = pod.containers.map { container -> JSONValue in
           ["name": .string(container.name), "image": .string(pod.images[container.name] ?? "")]
@@ -20,11 +20,11 @@ public struct PodListing: Sendable {
       })
   }
 
-  private static func list(_ items: [JSONValue]) -> JSONValue {
+  private static func makePodList(_ items: [JSONValue]) -> JSONValue {
     ["kind": "PodList", "apiVersion": "v1", "metadata": [:], "items": .array(items)]
   }
 
-  private static func pod(spec: Bytes, report: PodReport) -> JSONValue {
+  private static func makePodJSON(spec: Bytes, report: PodReport) -> JSONValue {
     // If the spec is invalid JSON, the status reports that.
     let desired = CoreV1.Pod(value: try? JSONValue(parsing: spec))
     var (metadata, status) = (desired.metadata, report.status.view)
@@ -39,7 +39,7 @@ public struct PodListing: Sendable {
   }
 }
 
-extension PodName {
+extension PodIdentity {
   /// The name, namespace and uid, as in ObjectMeta and in the Summary API's PodReference.
   var reference: JSONValue {
     ["name": .string(name), "namespace": .string(namespace), "uid": .string(uid)]
@@ -54,7 +54,7 @@ extension AgentCore {
         guard let pod = pods[uid], pod.hasSpec, let spec = pod.storedSpec, !spec.isKeyDeleted else {
           return nil
         }
-        return (spec.value, pod.report(backoff: configuration.backoff, host: nodeAddresses))
+        return (spec.value, pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses))
       })
   }
 }

@@ -1,7 +1,7 @@
 public import Base
 
 /// The recent results of TokenReviews and SubjectAccessReviews, by a digest of the review.
-public struct ReviewCache: Sendable {
+public struct AccessReviewCache: Sendable {
   private let lifetimes: Lifetimes
   private var entries: [Bytes: Entry] = [:]
 

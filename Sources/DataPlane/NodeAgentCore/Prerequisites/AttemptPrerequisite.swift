@@ -23,14 +23,14 @@ struct AttemptPrerequisite<Value: Sendable>: Sendable {
     }
   }
 
-  mutating func advance(_ command: PrerequisiteCommand, _ context: inout PrerequisiteContext) {
+  mutating func requestIfNeeded(_ command: PrerequisiteCommand, _ context: inout PrerequisiteContext) {
     guard value == nil, !isInProgress, context.hasReached(retries.due) else { return }
     isInProgress = true
     context.commands.append(command)
   }
 
   /// Discards a value that was not usable, so that it is requested again after a delay.
-  mutating func reject(because reason: String, _ context: inout PrerequisiteContext) {
+  mutating func discardValue(because reason: String, _ context: inout PrerequisiteContext) {
     value = nil
     retries.recordFailure(reason, now: context.now)
     _ = context.hasReached(retries.due)

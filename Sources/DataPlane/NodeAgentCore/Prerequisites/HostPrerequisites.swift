@@ -14,7 +14,7 @@ struct HostPrerequisites: Sendable {
   /// Describes the storage limit that the pod has exceeded, if any.
   private(set) var storageViolation: String?
   private(set) var retries = RetryState()
-  @IndirectOptional private var currentStep: HostStep?
+  @IndirectOptional private var currentStep: HostOperation?
   private var measureAt: Instant?
   private var phase: Phase
 
@@ -22,7 +22,7 @@ struct HostPrerequisites: Sendable {
     case empty
     case provisioned
     /// The parts that remain to be removed.
-    case removing([HostStep.Part])
+    case removing([HostOperation.ResourceKind])
   }
 
   /// The same interval as in the kubelet.
@@ -40,11 +40,11 @@ struct HostPrerequisites: Sendable {
   }
 
   /// Starts the next step of the setup. `contents` is nil while the volume contents are unknown.
-  mutating func advance(
-    _ setup: PodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
+  mutating func advanceSetup(
+    _ setup: ContainerPodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
   ) {
     // A pod that is needed again first finishes its teardown.
-    if isRemoving { return remove(&context) }
+    if isRemoving { return advanceTeardown(&context) }
     phase = .provisioned
     guard currentStep == nil, context.hasReached(retries.due) else { return }
     guard let sandbox else { return start(.createSandbox(setup.sandbox), &context) }
@@ -60,23 +60,23 @@ struct HostPrerequisites: Sendable {
     }
   }
 
-  mutating func remove(_ context: inout PrerequisiteContext) {
+  mutating func advanceTeardown(_ context: inout PrerequisiteContext) {
     guard currentStep == nil else { return }
     if phase == .provisioned {
       self = HostPrerequisites()
-      phase = .removing(HostStep.Part.allCases)
+      phase = .removing(HostOperation.ResourceKind.allCases)
     }
     guard case .removing(let parts) = phase, let part = parts.first, context.hasReached(retries.due)
     else { return }
     start(.remove(part), &context)
   }
 
-  private mutating func start(_ step: HostStep, _ context: inout PrerequisiteContext) {
+  private mutating func start(_ step: HostOperation, _ context: inout PrerequisiteContext) {
     currentStep = step
     context.commands.append(.host(step))
   }
 
-  mutating func handle(_ result: HostStep.Outcome, _ context: inout PrerequisiteContext) {
+  mutating func handle(_ result: HostOperation.Outcome, _ context: inout PrerequisiteContext) {
     guard let step = currentStep.take() else { return }
     switch result {
     case .failed(let failure):
@@ -99,7 +99,7 @@ struct HostPrerequisites: Sendable {
   }
 
   /// The reasons are the kubelet's (events/event.go).
-  private static func failureEvent(on step: HostStep, _ cause: String) -> EventMessage {
+  private static func failureEvent(on step: HostOperation, _ cause: String) -> EventMessage {
     switch step {
     case .createSandbox, .attachNetwork:
       .warning("FailedCreatePodSandBox", "Failed to create pod sandbox: \(cause)")

@@ -33,7 +33,7 @@ struct ImagePrerequisite: Sendable {
 
   private var isVolume: Bool { container.hasPrefix(bytes: PodPrerequisites.volumePrefix) }
 
-  mutating func advance(_ request: ImageRequest, _ context: inout PrerequisiteContext) {
+  mutating func pullIfNeeded(_ request: ImageRequest, _ context: inout PrerequisiteContext) {
     guard image == nil, pending == nil else { return }
     if backoffStartsAt != nil, context.hasReached(backoffStartsAt) {
       backoffStartsAt = nil
@@ -64,7 +64,7 @@ struct ImagePrerequisite: Sendable {
   }
 
   mutating func handle(
-    _ outcome: ImageOutcome, of request: ImageRequest, _ context: inout PrerequisiteContext
+    _ outcome: ImageRequestResult, of request: ImageRequest, _ context: inout PrerequisiteContext
   ) {
     guard let pending, pending.request == request else { return }
     self.pending = nil

@@ -19,7 +19,7 @@ struct MountPrerequisite: Sendable {
   /// The kubelet's period for volume statistics, and for syncing a pod.
   private static let interval = Duration.seconds(60)
 
-  func problem(of request: MountRequest) -> String? {
+  func notMountedReason(of request: MountRequest) -> String? {
     if isMounted { return nil }
     guard attachmentWarningAt != nil else { return retries.cause }
     return "volume \"\(request.directoryName)\" is not attached to the node yet; check that the "
@@ -29,7 +29,7 @@ struct MountPrerequisite: Sendable {
   /// Waits for the volume to be attached, and warns at intervals.
   mutating func awaitAttachment(of request: MountRequest, _ context: inout PrerequisiteContext) {
     if context.hasReached(attachmentWarningAt) {
-      if attachmentWarningAt != nil, let problem = problem(of: request) {
+      if attachmentWarningAt != nil, let problem = notMountedReason(of: request) {
         context.events.append(.warning("FailedMount", problem))
       }
       attachmentWarningAt = context.now + Self.interval
@@ -38,7 +38,7 @@ struct MountPrerequisite: Sendable {
   }
 
   /// Mounts and measures a volume that is attached, or needs no attachment.
-  mutating func advance(_ request: MountRequest, _ context: inout PrerequisiteContext) {
+  mutating func mountAndMeasureIfDue(_ request: MountRequest, _ context: inout PrerequisiteContext) {
     attachmentWarningAt = nil
     let isDue =
       !isMounted || mountedVolumes != request.volumes
@@ -54,9 +54,9 @@ struct MountPrerequisite: Sendable {
   }
 
   /// Triggers a new measurement, because the volume's size has changed.
-  mutating func measureAgain() { measureAt = nil }
+  mutating func refreshUsage() { measureAt = nil }
 
-  mutating func mountFinished(
+  mutating func handleMountResult(
     _ request: MountRequest, _ failure: HostFailure?, _ context: inout PrerequisiteContext
   ) {
     isMounting = false
@@ -65,12 +65,12 @@ struct MountPrerequisite: Sendable {
       republishAt = context.now + Self.interval
       return
     }
-    let message = VolumeContents.failure(of: request.directoryName, failure.message)
+    let message = VolumeContents.setupFailureMessage(of: request.directoryName, failure.message)
     retries.recordFailure(message, now: context.now)
     context.events.append(.warning("FailedMount", message))
   }
 
-  mutating func measurementFinished(_ stats: VolumeStats?, now: Instant) {
+  mutating func handleMeasurement(_ stats: VolumeStats?, now: Instant) {
     (self.stats, isMeasuring, measureAt) = (stats, false, now + Self.interval)
   }
 }

@@ -31,14 +31,14 @@ struct PodPrerequisites: Sendable {
   // MARK: - Pod-level setup
 
   /// Mounts the NFS and CSI volumes. `attachments` contains the CSI volumes that the node may use.
-  mutating func mount(
+  mutating func mountVolumes(
     _ requests: [MountRequest], attachments: [String: DesiredVolumeState.MountParameters],
     _ context: inout PrerequisiteContext
   ) {
     for request in requests where !host.isRemoving {
       var state = mounts[request.target]?.state ?? MountPrerequisite()
       if let attached = request.resolved(by: attachments) {
-        state.advance(attached, &context)
+        state.mountAndMeasureIfDue(attached, &context)
       } else {
         state.awaitAttachment(of: request, &context)
       }
@@ -52,40 +52,40 @@ struct PodPrerequisites: Sendable {
     mounts.values.contains { $0.state.isMounting && $0.request.csi?.attachment == attachment }
   }
 
-  mutating func measureMountsAgain() {
-    for target in mounts.keys { mounts[target]?.state.measureAgain() }
+  mutating func refreshMountUsage() {
+    for target in mounts.keys { mounts[target]?.state.refreshUsage() }
   }
 
   /// Starts the next step of the teardown. It first waits for mounts and allocations in progress,
   /// which would never be undone if they finished after the teardown.
-  mutating func tearDown(_ context: inout PrerequisiteContext) {
+  mutating func advanceTeardown(_ context: inout PrerequisiteContext) {
     guard !mounts.values.contains(where: \.state.isMounting),
       !devices.values.contains(where: \.isInProgress)
     else { return }
     (mounts, devices, files) = ([:], [:], [:])
-    host.remove(&context)
+    host.advanceTeardown(&context)
   }
 
   /// Advances the setup of the sandbox, network, tokens and volumes. `sources` is nil until they
   /// are read.
-  mutating func advance(
-    _ setup: PodSetup, sources: SourceContents?, desiredState: DesiredPodState?,
+  mutating func advanceSetup(
+    _ setup: ContainerPodSetup, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
     decodingContext: PodDecodingContext,
     _ context: inout PrerequisiteContext
   ) {
     for request in setup.volumes.tokens {
-      tokens[request, default: TokenPrerequisite()].advance(request, &context)
+      tokens[request, default: TokenPrerequisite()].requestTokenIfDue(request, &context)
     }
     // Existing volumes are refreshed individually, even while a token is unavailable.
     let isRefresh = readySandbox(desiredState: desiredState) != nil
     let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &context)
     if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
-      case let texts = tokenTexts(isRefresh: isRefresh),
+      case let texts = writableTokens(isRefresh: isRefresh),
       isRefresh || defersAPIAccess || texts.count == tokens.count
     {
       do throws(PodError) {
         contents = .success(
-          try setup.volumes.contents(
+          try setup.volumes.desiredContents(
             sources: sources.files, tokens: texts,
             fields: setup.fieldResolver(for: decodingContext), layers: layers, isRefresh: isRefresh,
             mayBeEmpty: defersAPIAccess))
@@ -95,11 +95,11 @@ struct PodPrerequisites: Sendable {
       }
     }
     let files: VolumeContents? = if case .success(let files)? = contents { files } else { nil }
-    host.advance(setup, contents: files, &context)
+    host.advanceSetup(setup, contents: files, &context)
   }
 
   /// Returns the tokens that can be written. A refresh never replaces a token with an empty one.
-  private func tokenTexts(isRefresh: Bool) -> [PodTokenRequest: String] {
+  private func writableTokens(isRefresh: Bool) -> [PodTokenRequest: String] {
     var texts = tokens.compactMapValues(\.text)
     guard isAPIServerOptional, !isRefresh else { return texts }
     for (request, token) in tokens where request.audience.isEmpty && token.retries.cause != nil {
@@ -113,7 +113,7 @@ struct PodPrerequisites: Sendable {
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
   private mutating func fetchVolumeImages(
-    of setup: PodSetup, sources: SourceContents?, _ context: inout PrerequisiteContext
+    of setup: ContainerPodSetup, sources: ConfigSourceContents?, _ context: inout PrerequisiteContext
   ) -> [String: [String]]? {
     let required = setup.volumes.images
     guard let secrets = required.isEmpty ? [] : setup.pullSecrets(in: sources) else { return nil }
@@ -121,7 +121,7 @@ struct PodPrerequisites: Sendable {
     for (volume, name, policy) in required {
       let key = Self.volumePrefix + volume
       images[key, default: ImagePrerequisite(container: key, attempt: 1, name: name)]
-        .advance(ImageRequest(name: name, policy: policy, secrets: secrets), &context)
+        .pullIfNeeded(ImageRequest(name: name, policy: policy, secrets: secrets), &context)
       layers[volume] = images[key]?.image?.layers
     }
     return layers.count == required.count ? layers : nil
@@ -147,7 +147,7 @@ struct PodPrerequisites: Sendable {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
     let causes = tokens.values.filter { $0.text == nil }.compactMap(\.retries.cause)
-    return causes.min() ?? mounts.values.compactMap { $0.state.problem(of: $0.request) }.min()
+    return causes.min() ?? mounts.values.compactMap { $0.state.notMountedReason(of: $0.request) }.min()
   }
 
   /// Whether something has failed, is missing, or must be pulled from a registry.
@@ -172,28 +172,28 @@ struct PodPrerequisites: Sendable {
     }
     let request = ImageRequest(
       name: template.imageName, policy: template.pullPolicy, secrets: secrets)
-    images[template.name]?.advance(request, &context)
+    images[template.name]?.pullIfNeeded(request, &context)
   }
 
   /// Allocates the devices for an attempt, and reads its environment files.
-  mutating func prepare(
-    _ template: ContainerTemplate, in setup: PodSetup, attempt: Int,
+  mutating func prepareDevicesAndEnvFiles(
+    _ template: ContainerTemplate, in setup: ContainerPodSetup, attempt: Int,
     _ context: inout PrerequisiteContext
   ) {
     let name = template.name
     if let request = setup.deviceRequest(of: template) {
       devices[name] = AttemptPrerequisite(attempt: attempt, continuing: devices[name])
-      devices[name]?.advance(.devices(request), &context)
+      devices[name]?.requestIfNeeded(.devices(request), &context)
     }
     guard case let required = template.environmentFiles, !required.isEmpty else { return }
     files[name] = AttemptPrerequisite(attempt: attempt, continuing: files[name])
-    files[name]?.advance(.files(container: name, required), &context)
+    files[name]?.requestIfNeeded(.files(container: name, required), &context)
   }
 
   /// Returns the spec of the attempt whose image was requested last. Returns nil until its
   /// prerequisites are ready, or if `waitingReasons` has a reason for it.
-  mutating func spec(
-    of template: ContainerTemplate, in setup: PodSetup, decodingContext: PodDecodingContext,
+  mutating func containerSpec(
+    of template: ContainerTemplate, in setup: ContainerPodSetup, decodingContext: PodDecodingContext,
     _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     var decodingContext = decodingContext
@@ -203,12 +203,12 @@ struct PodPrerequisites: Sendable {
     else { return nil }
     do throws(PodError) {
       specErrors[template.name] = nil
-      return try template.spec(
+      return try template.makeContainerSpec(
         image: image, edits: edits, in: setup, decodingContext: decodingContext)
     } catch {
       specErrors[template.name] = WaitingReason(error, of: .containers)
       // A sidecar may still write the file.
-      files[template.name]?.reject(because: error.message, &context)
+      files[template.name]?.discardValue(because: error.message, &context)
       return nil
     }
   }
@@ -232,9 +232,9 @@ struct PodPrerequisites: Sendable {
     case .image(let container, let request, let outcome):
       images[container]?.handle(outcome, of: request, &context)
     case .mounted(let request, let failure):
-      mounts[request.target]?.state.mountFinished(request, failure, &context)
+      mounts[request.target]?.state.handleMountResult(request, failure, &context)
     case .measured(let request, let stats):
-      mounts[request.target]?.state.measurementFinished(stats, now: context.now)
+      mounts[request.target]?.state.handleMeasurement(stats, now: context.now)
     case .devices(let container, let result):
       devices[container]?.handle(result, for: container, reason: "FailedAllocateDevices", &context)
     case .files(let container, let result):

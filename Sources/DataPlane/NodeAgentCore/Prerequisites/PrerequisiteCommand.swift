@@ -4,7 +4,7 @@ public import ImageStoreCore
 /// one result, and may be repeated after a crash at any point.
 public indirect enum PrerequisiteCommand: Hashable, Sendable {
   /// A pod has at most one of these in progress.
-  case host(HostStep)
+  case host(HostOperation)
   case image(container: String, ImageRequest)
   case token(PodTokenRequest)
   case mount(MountRequest)
@@ -14,15 +14,15 @@ public indirect enum PrerequisiteCommand: Hashable, Sendable {
 }
 
 /// One operation on the host, in the order of a pod's lifecycle.
-public enum HostStep: Hashable, Sendable {
+public enum HostOperation: Hashable, Sendable {
   case createSandbox(SandboxSpec)
   case attachNetwork(SandboxSpec, Sandbox)
   case writeVolumes(VolumeContents, Sandbox)
   case measureStorage(EphemeralStorageLimits)
-  case remove(Part)
+  case remove(ResourceKind)
 
   /// The resources of a pod on its host, in the order of their removal.
-  public enum Part: CaseIterable, Sendable {
+  public enum ResourceKind: CaseIterable, Sendable {
     case containers
     case network
     case volumes
@@ -32,7 +32,7 @@ public enum HostStep: Hashable, Sendable {
   public enum Outcome: Hashable, Sendable {
     case done
     /// The volumes are written, and change signals were sent or failed.
-    case signalled([ChangeSignal.Outcome])
+    case signalled([VolumeChangeSignal.Outcome])
     case sandbox(Sandbox)
     case addresses([String])
     /// The pod exceeds a storage limit. The value is the eviction message.
@@ -43,9 +43,9 @@ public enum HostStep: Hashable, Sendable {
 
 /// The result or progress of a `PrerequisiteCommand`.
 public indirect enum PrerequisiteEvent: Hashable, Sendable {
-  case host(HostStep.Outcome)
+  case host(HostOperation.Outcome)
   case pulling(container: String, ImageRequest, PullProgress)
-  case image(container: String, ImageRequest, ImageOutcome)
+  case image(container: String, ImageRequest, ImageRequestResult)
   case token(PodTokenRequest, Result<IssuedToken, HostFailure>)
   case mounted(MountRequest, failure: HostFailure?)
   case measured(MountRequest, VolumeStats?)

@@ -3,7 +3,7 @@ import Base
 /// The context of one update of a pod's prerequisites: the current time, and the resulting
 /// commands, events and wake-up time.
 struct PrerequisiteContext {
-  let moment: Moment
+  let moment: ClockReading
   /// The backoff for failed image pulls.
   let backoff: RestartBackoff
   var commands: [PrerequisiteCommand] = []
@@ -13,7 +13,7 @@ struct PrerequisiteContext {
 
   var now: Instant { moment.instant }
 
-  init(at moment: Moment, backoff: RestartBackoff) {
+  init(at moment: ClockReading, backoff: RestartBackoff) {
     self.moment = moment
     self.backoff = backoff
   }
@@ -42,6 +42,6 @@ struct RetryState: Equatable, Sendable {
   ) {
     self.cause = cause
     failures += 1
-    due = now + max(Self.defaultBackoff.base, backoff.delay(restarts: failures))
+    due = now + max(Self.defaultBackoff.base, backoff.restartDelay(restarts: failures))
   }
 }

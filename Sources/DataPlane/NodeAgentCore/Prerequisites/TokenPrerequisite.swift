@@ -13,7 +13,7 @@ struct TokenPrerequisite: Sendable {
   /// Prevents a wrong clock from causing continuous requests.
   private static let ageMillisecondsMin: Int64 = 10_000
 
-  mutating func advance(_ request: PodTokenRequest, _ context: inout PrerequisiteContext) {
+  mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext) {
     guard !isRequested, context.hasReached(retries.due ?? renewAt) else { return }
     isRequested = true
     context.commands.append(.token(request))
@@ -22,7 +22,7 @@ struct TokenPrerequisite: Sendable {
   /// Handles a token response. As in the kubelet, a token is renewed after 80% of its lifetime or
   /// after a day. The requested lifetime applies if the API server granted a longer one.
   mutating func handle(
-    _ result: Result<IssuedToken, HostFailure>, to request: PodTokenRequest, at moment: Moment
+    _ result: Result<IssuedToken, HostFailure>, to request: PodTokenRequest, at moment: ClockReading
   ) {
     isRequested = false
     switch result {

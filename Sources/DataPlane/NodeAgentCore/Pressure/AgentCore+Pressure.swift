@@ -2,7 +2,7 @@ import Base
 
 /// A request that the host reclaim what it can of a resource without evicting a pod, and then
 /// measure the pods and the node. The result is `AgentCore.Event.usageScanned`.
-public struct UsageScan: Hashable, Sendable {
+public struct UsageScanRequest: Hashable, Sendable {
   public let signal: PressureSignal
   /// The container names of each evictable pod, by pod UID.
   public let pods: [String: [String]]
@@ -24,7 +24,7 @@ extension AgentCore {
 
   private static let scanPause = Duration.seconds(10)
 
-  mutating func handleMeasurement(
+  mutating func handleResourceMeasurement(
     _ available: [PressureSignal: AvailableResource], _ context: inout StepContext
   ) {
     updatePressure(available, &context)
@@ -37,7 +37,7 @@ extension AgentCore {
       if case .paused(let until) = usageScans[signal], context.now < until { continue }
       usageScans[signal] = .inProgress
       let candidates = pods.filter { signal.isUsedByPods && $0.value.isEvictable(for: threshold) }
-      let scan = UsageScan(
+      let scan = UsageScanRequest(
         signal: signal, pods: candidates.compactMapValues { $0.pod?.containerNames },
         terminatedPods: podUIDs.filter { pods[$0]?.isTerminated == true })
       context.effects.append(.scanUsage(scan))
@@ -54,19 +54,19 @@ extension AgentCore {
     guard let threshold = pressureTracker.metThresholds.first(where: { $0.signal == signal }),
       !isAwaitingEviction(threshold, now: context.now)
     else { return }
-    let candidates = podUsage.compactMap { uid, usage -> MetThreshold.Candidate? in
+    let candidates = podUsage.compactMap { uid, usage -> MetEvictionThreshold.EvictionCandidate? in
       guard let pod = pods[uid], pod.isEvictable(for: threshold) else { return nil }
-      return MetThreshold.Candidate(
+      return MetEvictionThreshold.EvictionCandidate(
         uid: uid, rank: pod.evictionRank, requests: pod.allocated, usage: usage)
     }
-    guard let victim = threshold.victim(among: candidates) else {
+    guard let victim = threshold.selectPodToEvict(among: candidates) else {
       usageScans[signal] = .paused(until: context.now + Self.scanPause)
       return
     }
-    let failure = threshold.failure(of: victim)
+    let failure = threshold.evictionFailure(of: victim)
     context.log("evicting a pod", [["pod", victim.uid], ["cause", failure.message]])
     pods[victim.uid]?.evict(failure, now: context.now)
-    plan(victim.uid, &context)
+    planPod(victim.uid, &context)
   }
 
   private mutating func updatePressure(
@@ -77,12 +77,12 @@ extension AgentCore {
     guard pressureTracker.pressures != before else { return }
     let names = pressureTracker.pressures.map(\.rawValue).sorted().joined(separator: ",")
     context.log("node pressure conditions changed", [["now", names.isEmpty ? "none" : names]])
-    reportNode(&context)
+    queueNodeReport(&context)
   }
 
   /// Whether to wait for a terminating pod, which may free enough. A hard threshold does not wait
   /// for a pod with a longer grace period.
-  private func isAwaitingEviction(_ threshold: MetThreshold, now: Instant) -> Bool {
+  private func isAwaitingEviction(_ threshold: MetEvictionThreshold, now: Instant) -> Bool {
     pods.values.contains { $0.isTerminatingSoon(now: now) && !$0.isEvictable(for: threshold) }
   }
 }

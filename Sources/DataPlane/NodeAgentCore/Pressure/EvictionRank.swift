@@ -20,7 +20,7 @@ struct EvictionRank: Sendable {
 
   /// Returns why a node with these pressure conditions rejects the pod. Memory pressure alone
   /// rejects only pods that have no requests and do not tolerate it.
-  func rejection(under pressures: Set<Pressure>, requirements: PodRequirements) -> PodFailure? {
+  func admissionFailure(under pressures: Set<PressureCondition>, requirements: PodRequirements) -> PodFailure? {
     if pressures.isEmpty || isCritical { return nil }
     if pressures == [.memory] {
       let taint = Taint(key: "node.kubernetes.io/memory-pressure", effect: .noSchedule)
@@ -29,7 +29,7 @@ struct EvictionRank: Sendable {
         return nil
       }
     }
-    let names = Pressure.allCases.filter(pressures.contains).map(\.rawValue)
+    let names = PressureCondition.allCases.filter(pressures.contains).map(\.rawValue)
     return PodFailure(
       reason: "Evicted", message: "The node had condition: [\(names.joined(separator: " "))]. ")
   }

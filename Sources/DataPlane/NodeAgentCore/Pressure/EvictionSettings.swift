@@ -4,12 +4,12 @@ import Objects
 /// The eviction thresholds of a node. The members correspond to the kubelet's `--eviction-` flags.
 public struct EvictionSettings: Equatable, Sendable {
   /// Below these amounts, pods are evicted immediately.
-  public var hard: [PressureSignal: Threshold] = [:]
+  public var hard: [PressureSignal: EvictionThreshold] = [:]
   /// Below these amounts pods are evicted once the signal's `softPeriods` has passed.
-  public var soft: [PressureSignal: Threshold] = [:]
+  public var soft: [PressureSignal: EvictionThreshold] = [:]
   public var softPeriods: [PressureSignal: Duration] = [:]
   /// A crossed threshold stays crossed until this much more is available.
-  public var minimumReclaim: [PressureSignal: Threshold] = [:]
+  public var minimumReclaim: [PressureSignal: EvictionThreshold] = [:]
   /// The longest grace period of a pod that is evicted for a soft threshold.
   public var podGraceSecondsMax = 0
   /// A pressure condition stays set for this long after its cause, so that it does not flap.
@@ -19,7 +19,7 @@ public struct EvictionSettings: Equatable, Sendable {
 }
 
 /// An amount of a resource: `100Mi`, `5%` of its capacity, or `5%:1Gi` for the smaller of the two.
-public struct Threshold: Equatable, Sendable {
+public struct EvictionThreshold: Equatable, Sendable {
   private var share: Double?
   private var amountMax: Int64?
 
@@ -38,7 +38,7 @@ public struct Threshold: Equatable, Sendable {
     }
   }
 
-  func amount(of capacity: Int64) -> Int64 {
+  func absoluteAmount(of capacity: Int64) -> Int64 {
     let part = share.flatMap { Int64(exactly: ($0 * Double(capacity)).rounded()) }
     return min(part ?? .max, amountMax ?? .max)
   }

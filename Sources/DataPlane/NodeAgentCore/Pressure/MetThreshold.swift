@@ -2,13 +2,13 @@ import Base
 import Objects
 
 /// An eviction threshold that is met. It selects the pod to evict, and produces the message.
-struct MetThreshold: Equatable, Sendable {
+struct MetEvictionThreshold: Equatable, Sendable {
   let signal: PressureSignal
   let threshold: Int64
   let available: Int64
   let disruption: DisruptionSettings
 
-  struct Candidate {
+  struct EvictionCandidate {
     let uid: String
     let rank: EvictionRank
     let requests: ResourceAmounts
@@ -18,9 +18,9 @@ struct MetThreshold: Equatable, Sendable {
   /// Returns the pod to evict. Pods that exceed their requests come first, then those with the
   /// lowest priority, and then those that exceed their requests the most. Critical pods are never
   /// evicted.
-  func victim(among candidates: [Candidate]) -> Candidate? {
-    func sortKey(_ pod: Candidate) -> (Int, Int64, Int64, String) {
-      let request = signal.request(in: pod.requests).map { max(0, $0) }
+  func selectPodToEvict(among candidates: [EvictionCandidate]) -> EvictionCandidate? {
+    func sortKey(_ pod: EvictionCandidate) -> (Int, Int64, Int64, String) {
+      let request = signal.requestedAmount(in: pod.requests).map { max(0, $0) }
       let isWithinRequest = request.map { pod.usage.total <= $0 } ?? false
       return (isWithinRequest ? 1 : 0, pod.rank.priority, (request ?? 0) - pod.usage.total, pod.uid)
     }
@@ -28,12 +28,12 @@ struct MetThreshold: Equatable, Sendable {
   }
 
   /// Returns the failure for an evicted pod, with the kubelet's message.
-  func failure(of pod: Candidate) -> PodFailure {
+  func evictionFailure(of pod: EvictionCandidate) -> PodFailure {
     var message =
       "The node was low on resource: \(signal.resource). Threshold quantity: "
       + "\(signal.quantity(threshold)), available: \(signal.quantity(available)). "
     for (name, used) in pod.usage.containers.sorted(by: { $0.key < $1.key }) {
-      guard let request = pod.rank.containerRequests[name].flatMap(signal.request), used > request
+      guard let request = pod.rank.containerRequests[name].flatMap(signal.requestedAmount), used > request
       else { continue }
       message +=
         "Container \(name) was using \(signal.quantity(used)), request is "

@@ -10,7 +10,7 @@ public enum PressureSignal: String, CaseIterable, Sendable {
   case imageBytes = "imagefs.available"
   case imageInodes = "imagefs.inodesFree"
 
-  public var pressure: Pressure {
+  public var pressure: PressureCondition {
     switch self {
     case .memory: .memory
     case .processes: .processes
@@ -33,7 +33,7 @@ public enum PressureSignal: String, CaseIterable, Sendable {
   }
 
   /// Returns this resource's amount in a pod's requests, or nil if it cannot be requested.
-  func request(in amounts: ResourceAmounts) -> Int64? {
+  func requestedAmount(in amounts: ResourceAmounts) -> Int64? {
     switch self {
     case .memory: amounts.memoryBytes
     case .nodeBytes, .imageBytes: amounts.ephemeralStorageBytes
@@ -50,7 +50,7 @@ public enum PressureSignal: String, CaseIterable, Sendable {
 }
 
 /// A node pressure condition.
-public enum Pressure: String, CaseIterable, Sendable {
+public enum PressureCondition: String, CaseIterable, Sendable {
   case memory = "MemoryPressure"
   case disk = "DiskPressure"
   case processes = "PIDPressure"

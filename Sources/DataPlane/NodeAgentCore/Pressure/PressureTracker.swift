@@ -8,9 +8,9 @@ import Base
 struct PressureTracker: Sendable {
   private let settings: EvictionSettings
   private var crossedSince: [ThresholdKey: Instant] = [:]
-  private var lastObserved: [Pressure: Instant] = [:]
+  private var lastObserved: [PressureCondition: Instant] = [:]
   /// The thresholds that were met at the last measurement: hard ones first, and then by urgency.
-  private(set) var metThresholds: [MetThreshold] = []
+  private(set) var metThresholds: [MetEvictionThreshold] = []
 
   private struct ThresholdKey: Hashable {
     let signal: PressureSignal
@@ -21,28 +21,28 @@ struct PressureTracker: Sendable {
     self.settings = settings
   }
 
-  var pressures: Set<Pressure> { Set(lastObserved.keys) }
+  var pressures: Set<PressureCondition> { Set(lastObserved.keys) }
 
   mutating func update(_ resources: [PressureSignal: AvailableResource], now: Instant) {
     lastObserved = lastObserved.filter { now - $0.value < settings.transitionPeriod }
     metThresholds = []
     for isHard in [true, false] {
       for signal in PressureSignal.allCases {
-        compare(resources[signal], with: ThresholdKey(signal: signal, isHard: isHard), now: now)
+        evaluateThreshold(resources[signal], with: ThresholdKey(signal: signal, isHard: isHard), now: now)
       }
     }
   }
 
-  private mutating func compare(
+  private mutating func evaluateThreshold(
     _ resource: AvailableResource?, with key: ThresholdKey, now: Instant
   ) {
     let (signal, since) = (key.signal, crossedSince.removeValue(forKey: key))
     let thresholds = key.isHard ? settings.hard : settings.soft
     guard let resource, resource.capacity > 0,
-      let threshold = thresholds[signal]?.amount(of: resource.capacity)
+      let threshold = thresholds[signal]?.absoluteAmount(of: resource.capacity)
     else { return }
     let reclaim =
-      since == nil ? nil : settings.minimumReclaim[signal]?.amount(of: resource.capacity)
+      since == nil ? nil : settings.minimumReclaim[signal]?.absoluteAmount(of: resource.capacity)
     guard resource.available - (reclaim ?? 0) < threshold else { return }
     crossedSince[key] = since ?? now
     lastObserved[signal.pressure] = now
@@ -54,7 +54,7 @@ struct PressureTracker: Sendable {
       ? .immediate
       : DisruptionSettings(graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
     metThresholds.append(
-      MetThreshold(
+      MetEvictionThreshold(
         signal: signal, threshold: threshold, available: resource.available, disruption: disruption)
     )
   }

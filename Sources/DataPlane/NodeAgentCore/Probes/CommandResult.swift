@@ -1,7 +1,7 @@
 public import Base
 
 /// Collects the output of a probe or hook command, and produces the kubelet's result messages.
-public struct CommandResult: Sendable {
+public struct CommandOutputCollector: Sendable {
   private let command: String
   private var output: [UInt8] = []
 
@@ -15,12 +15,12 @@ public struct CommandResult: Sendable {
     output += bytes.array.prefix(Self.outputBytesMax - output.count)
   }
 
-  public func exited(code: Int32) -> ContainerCallResult {
+  public func exitResult(code: Int32) -> ContainerCallResult {
     if code == 0 { return .succeeded }
     return .failed(output.isEmpty ? "command '\(command)' exited with \(code)" : Bytes(output).text)
   }
 
-  public func timedOut(after timeout: Duration) -> ContainerCallResult {
+  public func timeoutResult(after timeout: Duration) -> ContainerCallResult {
     .failed("command timed out: \"\(command)\" timed out after \(timeout.components.seconds)s")
   }
 }

@@ -59,7 +59,7 @@ struct ContainerHealth: Equatable, Sendable {
 
   /// `runTime` is how long the container has been running when this agent first sees it.
   init(
-    _ running: RunningProcess, traits: ContainerTraits, previous: ContainerExit?, runTime: Duration,
+    _ running: RunningProcess, traits: ContainerLifecycleSettings, previous: ContainerExit?, runTime: Duration,
     now: Instant
   ) {
     attempt = running.attempt
@@ -91,14 +91,14 @@ struct ContainerHealth: Equatable, Sendable {
   // MARK: - Agent restart
 
   /// Adopts a container from a previous agent. One that has only just started is treated as new.
-  mutating func adopt(now: Instant) {
+  mutating func adoptFromPreviousAgent(now: Instant) {
     let runTime = now - startedAt
     guard runTime >= Self.busyStableAfter else { return }
     isAdopted = true
     if postStart == .pending { postStart = .done }
     // The startup probe must have succeeded, or the container would have been stopped by now.
     if let limit = startup?.failureTimeMax, runTime > limit { startup = nil }
-    readiness?.adopt()
+    readiness?.markAdopted()
   }
 
   /// Whether the container is adopted and a probe has no result yet.
@@ -108,7 +108,7 @@ struct ContainerHealth: Equatable, Sendable {
 
   /// Restores the previous agent's results. They apply until the probes reach their failure
   /// thresholds.
-  mutating func restore(isStarted: Bool, isReady: Bool) {
+  mutating func restoreProbeResults(isStarted: Bool, isReady: Bool) {
     guard isAdopted else { return }
     if isStarted { startup?.assumeSuccess() }
     if isReady { readiness?.assumeSuccess() }
@@ -189,7 +189,7 @@ struct ContainerHealth: Equatable, Sendable {
     return schedule + [(.readiness, readiness?.due), (.liveness, liveness?.due)]
   }
 
-  func action(for check: Check, _ traits: ContainerTraits) -> ContainerAction? {
+  func action(for check: Check, _ traits: ContainerLifecycleSettings) -> ContainerAction? {
     switch check {
     case .inspect: .inspect(process)
     case .postStart: traits.postStart

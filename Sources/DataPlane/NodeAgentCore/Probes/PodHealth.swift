@@ -6,16 +6,16 @@ import Objects
 struct PodHealth: Sendable {
   private var containers: [String: ContainerHealth] = [:]
   /// The `preStop` hooks that have been started.
-  private var preStops: [String: PreStop] = [:]
+  private var preStops: [String: PreStopHookState] = [:]
 
-  private struct PreStop: Sendable {
+  private struct PreStopHookState: Sendable {
     let attempt: Int
     let since: Instant
     var isDone = false
   }
 
   /// The pod information that probes and hooks need.
-  struct Target {
+  struct ProbedPod {
     let pod: Pod
     let desiredState: DesiredPodState?
     let address: String
@@ -23,7 +23,7 @@ struct PodHealth: Sendable {
   }
 
   /// Updates the containers from the observed state. Returns the names of the newly running ones.
-  mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: Moment)
+  mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: ClockReading)
     -> [String]
   {
     var (running, started) = (Set<String>(), [String]())
@@ -33,7 +33,7 @@ struct PodHealth: Sendable {
       if containers[container.name]?.process == process.process { continue }
       started.append(container.name)
       containers[container.name] = ContainerHealth(
-        process, traits: pod?.traits[container.name] ?? ContainerTraits(),
+        process, traits: pod?.traits[container.name] ?? ContainerLifecycleSettings(),
         previous: container.previous, runTime: moment.elapsed(since: process.startedAt),
         now: moment.instant)
     }
@@ -48,8 +48,8 @@ struct PodHealth: Sendable {
     }
   }
 
-  func results(of pod: Pod?) -> PodPlanner.Health {
-    var health = PodPlanner.Health()
+  func probeResults(of pod: Pod?) -> PodPlanner.ContainerProbeResults {
+    var health = PodPlanner.ContainerProbeResults()
     for (name, state) in containers {
       if state.isStarted { health.started.insert(name) }
       if state.isReady { health.ready.insert(name) }
@@ -83,27 +83,27 @@ struct PodHealth: Sendable {
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
 
   /// Returns the calls that are due, and marks them as started.
-  mutating func startDueCalls(of target: Target, now: Instant) -> [ContainerCall] {
+  mutating func startDueCalls(of target: ProbedPod, now: Instant) -> [ContainerCall] {
     containers.keys.sorted().flatMap { name in
       containers[name]?.isTerminating =
         target.isTerminating || target.desiredState?[name]?.stop != nil
       return (containers[name]?.startDueChecks(now: now) ?? []).compactMap {
-        call(name, $0, target)
+        makeContainerCall(name, $0, target)
       }
     }
   }
 
   /// Returns the call for a container's preStop hook, or nil if it has already been started.
-  mutating func preStop(_ name: String, of target: Target, now: Instant) -> ContainerCall? {
+  mutating func startPreStopCall(_ name: String, of target: ProbedPod, now: Instant) -> ContainerCall? {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
-    preStops[name] = PreStop(attempt: attempt, since: now)
-    return call(name, .preStop, target)
+    preStops[name] = PreStopHookState(attempt: attempt, since: now)
+    return makeContainerCall(name, .preStop, target)
   }
 
-  private func call(
-    _ name: String, _ purpose: ContainerCall.Purpose, _ target: Target
+  private func makeContainerCall(
+    _ name: String, _ purpose: ContainerCall.Purpose, _ target: ProbedPod
   ) -> ContainerCall? {
-    let traits = target.pod.traits[name] ?? ContainerTraits()
+    let traits = target.pod.traits[name] ?? ContainerLifecycleSettings()
     guard let health = containers[name], let spec = target.desiredState?[name]?.spec,
       let action = health.action(for: purpose, traits)
     else { return nil }
@@ -162,18 +162,18 @@ struct PodHealth: Sendable {
 
   // MARK: - Agent restart
 
-  mutating func adopt(now: Instant) {
-    for name in containers.keys { containers[name]?.adopt(now: now) }
+  mutating func adoptFromPreviousAgent(now: Instant) {
+    for name in containers.keys { containers[name]?.adoptFromPreviousAgent(now: now) }
   }
 
   var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
   /// Restores the probe results of an earlier agent process from its report.
-  mutating func restore(_ report: Bytes, observedState: ObservedPodState?) throws(JSONError) {
+  mutating func restoreProbeResults(_ report: Bytes, observedState: ObservedPodState?) throws(JSONError) {
     let status = CoreV1.Pod(value: try JSONValue(parsing: report)).status
     for container in status.initContainerStatuses + status.containerStatuses
     where container.containerID == observedState?[container.name]?.containerID ?? "" {
-      containers[container.name]?.restore(
+      containers[container.name]?.restoreProbeResults(
         isStarted: container.started == true, isReady: container.ready)
     }
   }

@@ -31,7 +31,7 @@ struct ProbeState: Equatable, Sendable {
       + .seconds(probe.periodSeconds + probe.timeoutSeconds) * probe.failureThreshold
   }
 
-  mutating func adopt() { isAdopted = true }
+  mutating func markAdopted() { isAdopted = true }
 
   mutating func assumeSuccess() { result = result ?? true }
 

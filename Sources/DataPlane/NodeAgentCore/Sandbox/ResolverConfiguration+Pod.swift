@@ -5,10 +5,10 @@ extension ResolverConfiguration {
   /// Reads a core/v1 PodDNSConfig.
   init(_ reader: PodReader) throws(PodError) {
     self.init()
-    servers = try reader["nameservers"].texts()
-    searches = try reader["searches"].texts()
+    servers = try reader["nameservers"].textList()
+    searches = try reader["searches"].textList()
     options = try reader["options"].list().map { option throws(PodError) in
-      let (name, value) = (try option["name"].requiredText(), try option["value"].text() ?? "")
+      let (name, value) = (try option["name"].requiredText(), try option["value"].optionalText() ?? "")
       return value.isEmpty ? name : "\(name):\(value)"
     }
   }

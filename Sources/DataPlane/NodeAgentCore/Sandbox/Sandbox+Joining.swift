@@ -3,7 +3,7 @@ public import Objects
 extension Sandbox {
   /// Replaces a namespace, and the files that belong to it, with those of another pod. A PID
   /// namespace belongs to a container, so the caller sets it.
-  public mutating func join(_ kind: ContainerControl.Namespace, of owner: Sandbox)
+  public mutating func joinNamespace(_ kind: ContainerControl.Namespace, of owner: Sandbox)
     throws(HostFailure)
   {
     let belongsToHost =

@@ -8,13 +8,13 @@ public struct Sandbox: Hashable, Sendable {
   public var ipc: String?
   public var uts: String?
   public var users: UserNamespace?
-  public var processes = Processes.separate
+  public var processes = ProcessVisibility.separate
   /// The mounts for every container, unless it has a volume at that path: /etc/hosts, /dev/shm and
   /// so on.
   public var mounts: [BindMount] = []
 
   /// Which processes a container sees.
-  public enum Processes: String, Sendable {
+  public enum ProcessVisibility: String, Sendable {
     case separate
     case shared
     case host

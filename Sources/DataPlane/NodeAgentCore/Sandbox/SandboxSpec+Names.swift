@@ -15,7 +15,7 @@ extension SandboxSpec {
       fe00::2\tip6-allrouters
 
       """
-    return fixed + addresses.map { Self.line($0, hostNames) }.joined() + aliasLines
+    return fixed + addresses.map { Self.hostsFileLine($0, hostNames) }.joined() + aliasLines
   }
 
   /// Returns /etc/hosts for a host-network pod.
@@ -24,7 +24,7 @@ extension SandboxSpec {
   }
 
   /// Returns the pod's resolv.conf, from its `dnsPolicy` and `dnsConfig`.
-  public func resolver(
+  public func resolverConfiguration(
     host: ResolverConfiguration, settings: NetworkSettings
   ) -> ResolverConfiguration {
     var base = dnsPolicy == .configOnly ? ResolverConfiguration() : host
@@ -50,10 +50,10 @@ extension SandboxSpec {
   private var aliasLines: String {
     guard !aliases.isEmpty else { return "" }
     return "\n# Entries added by HostAliases.\n"
-      + aliases.map { Self.line($0.address, $0.names) }.joined()
+      + aliases.map { Self.hostsFileLine($0.address, $0.names) }.joined()
   }
 
-  private static func line(_ address: String, _ names: [String]) -> String {
+  private static func hostsFileLine(_ address: String, _ names: [String]) -> String {
     ([address] + names).joined(separator: "\t") + "\n"
   }
 }

@@ -4,17 +4,17 @@ import Objects
 
 /// The fields of a pod's spec that define its sandbox: namespaces, host names and ports.
 public struct SandboxSpec: Hashable, Sendable {
-  public var pod: PodName
+  public var pod: PodIdentity
   public var usesHostNetwork: Bool
   public var usesHostIPC: Bool
   public var usesHostUsers: Bool
-  public var processes: Sandbox.Processes
+  public var processes: Sandbox.ProcessVisibility
   /// The pod's host name. It is empty for a host-network pod, which uses the host's name.
   public var hostname = ""
   /// Empty for a host-network pod, whose containers open the host's ports themselves.
   public var ports: [PortMapping] = []
   public var bandwidth = PodBandwidth()
-  public var privateAddresses: [PrivateAddress] = []
+  public var privateAddresses: [PrivateAddressRequest] = []
   /// The pod's own names in /etc/hosts, the fully qualified one first.
   var hostNames: [String] = []
   var aliases: [HostAlias]
@@ -38,7 +38,7 @@ public struct SandboxSpec: Hashable, Sendable {
   private static let hostnameBytesMax = 64
 
   init(
-    _ spec: PodReader, pod: PodName, clusterDomain: String = NetworkSettings().clusterDomain
+    _ spec: PodReader, pod: PodIdentity, clusterDomain: String = NetworkSettings().clusterDomain
   ) throws(PodError) {
     self.pod = pod
     let fields = CoreV1.PodSpec(spec)
@@ -49,37 +49,37 @@ public struct SandboxSpec: Hashable, Sendable {
       throw .unsupported(fields: [spec.path + ".hostUsers"])
     }
     aliases = try spec["hostAliases"].list().map { alias throws(PodError) in
-      HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].texts())
+      HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].textList())
     }
-    guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].text() ?? "ClusterFirst") else {
+    guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].optionalText() ?? "ClusterFirst") else {
       throw .unsupported(fields: [spec.path + ".dnsPolicy"])
     }
     dnsPolicy = policy
     dns = try ResolverConfiguration(spec["dnsConfig"])
     sysctls = try spec["securityContext"]["sysctls"].list().map(Sysctl.init)
     guard !usesHostNetwork else { return }
-    ports = try PortMapping.all(in: spec)
-    try readNames(spec, clusterDomain: clusterDomain)
+    ports = try PortMapping.parseHostPorts(in: spec)
+    try readHostnames(spec, clusterDomain: clusterDomain)
   }
 
   /// The sysctls to write, in order: the pod's own come last and so override the defaults.
   public var effectiveSysctls: [Sysctl] { (usesHostNetwork ? [] : Sysctl.defaults) + sysctls }
 
-  private mutating func readNames(_ spec: PodReader, clusterDomain: String) throws(PodError) {
-    if let override = try spec["hostnameOverride"].text(), !override.isEmpty {
+  private mutating func readHostnames(_ spec: PodReader, clusterDomain: String) throws(PodError) {
+    if let override = try spec["hostnameOverride"].optionalText(), !override.isEmpty {
       (hostname, hostNames) = (override, [override])
       return
     }
-    let specified = try spec["hostname"].text() ?? ""
+    let specified = try spec["hostname"].optionalText() ?? ""
     hostname = String((specified.isEmpty ? pod.name : specified).prefix(Self.labelLengthMax))
     while hostname.last == "-" || hostname.last == "." { hostname.removeLast() }
     hostNames = [hostname]
-    guard let subdomain = try spec["subdomain"].text(), !subdomain.isEmpty else { return }
+    guard let subdomain = try spec["subdomain"].optionalText(), !subdomain.isEmpty else { return }
     let qualified = "\(hostname).\(subdomain).\(pod.namespace).svc.\(clusterDomain)"
     hostNames = [qualified, hostname]
     guard CoreV1.PodSpec(spec).setHostnameAsFQDN == true else { return }
     guard qualified.utf8.count <= Self.hostnameBytesMax else {
-      throw spec["setHostnameAsFQDN"].expected(
+      throw spec["setHostnameAsFQDN"].expectationError(
         "the pod's FQDN to have at most \(Self.hostnameBytesMax) characters, but it is "
           + "\(qualified); shorten the hostname or subdomain")
     }

@@ -46,8 +46,8 @@ public struct Sysctl: Hashable, Sendable {
   }
 
   /// Returns why the pod may not set this sysctl, or nil if it may.
-  func violation(in spec: SandboxSpec, allowing patterns: [String]) -> String? {
-    let isAllowed = patterns.map(Self.dotted).contains { pattern in
+  func forbiddenReason(in spec: SandboxSpec, allowing patterns: [String]) -> String? {
+    let isAllowed = patterns.map(Self.dottedName).contains { pattern in
       pattern.hasSuffix("*") ? name.hasPrefix(pattern.dropLast()) : name == pattern
     }
     guard isAllowed || Self.safe.contains(name) else { return "not allowlisted" }
@@ -63,7 +63,7 @@ public struct Sysctl: Hashable, Sendable {
 
   /// Converts a name with slashes to the dotted form. The first separator determines the form; see
   /// sysctl.d(5).
-  private static func dotted(_ name: String) -> String {
+  private static func dottedName(_ name: String) -> String {
     name.first(where: isSeparator) == "/" ? swappingSeparators(name) : name
   }
 
@@ -82,8 +82,8 @@ extension Sysctl {
     // Two separators in a row could become `..` in the path.
     let parts = name.split(omittingEmptySubsequences: false, whereSeparator: Self.isSeparator)
     guard name.allSatisfy(\.isASCII), !parts.contains("") else {
-      throw reader["name"].expected("a name such as net.core.somaxconn")
+      throw reader["name"].expectationError("a name such as net.core.somaxconn")
     }
-    self.init(name: Self.dotted(name), value: try reader["value"].text() ?? "")
+    self.init(name: Self.dottedName(name), value: try reader["value"].optionalText() ?? "")
   }
 }

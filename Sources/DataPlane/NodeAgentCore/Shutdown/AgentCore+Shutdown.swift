@@ -9,23 +9,23 @@ import Base
 /// suspended only in memory, so its containers restart when the request is removed.
 extension AgentCore {
   struct ShutdownState {
-    let request: NodeShutdown
+    let request: NodeShutdownRequest
     /// Critical pods wait for the others until this time; nil once they no longer wait.
     var criticalDue: Instant?
-    var progress: NodeShutdown.Progress?
+    var progress: NodeShutdownRequest.Progress?
   }
 
   /// Applies the active shutdown request. Terminating pods still stop if it is canceled.
-  mutating func handleShutdownRequest(_ request: NodeShutdown?, _ context: inout StepContext) {
+  mutating func handleShutdownRequest(_ request: NodeShutdownRequest?, _ context: inout StepContext) {
     guard request != shutdown?.request else { return }
     shutdown = request.map {
       ShutdownState(request: $0, criticalDue: context.now + $0.regularPodsTimeMax)
     }
     context.log(shutdown == nil ? "node shutdown canceled" : "shutting down", isWarning: false)
-    reportNode(&context)
+    queueNodeReport(&context)
     for uid in podUIDs where pods[uid]?.suspension != nil {
-      pods[uid]?.suspend(nil, now: context.now)
-      plan(uid, &context)
+      pods[uid]?.updateSuspension(nil, now: context.now)
+      planPod(uid, &context)
     }
   }
 
@@ -37,18 +37,18 @@ extension AgentCore {
       state.criticalDue = nil
     }
     for uid in podUIDs {
-      guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated, !isExempt(pod),
+      guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated, !isExemptFromShutdown(pod),
         !pod.evictionRank.isCritical || state.criticalDue == nil
       else { continue }
-      let failure = state.request.failure(isCritical: pod.evictionRank.isCritical)
+      let failure = state.request.terminationFailure(isCritical: pod.evictionRank.isCritical)
       if state.request.preservesPods, pod.canRestart {
         guard pod.suspension == nil else { continue }
-        pods[uid]?.suspend(failure.disruption, now: context.now)
+        pods[uid]?.updateSuspension(failure.disruption, now: context.now)
       } else {
         guard failure.disruption?.isStricter(than: pod.disruption) == true else { continue }
         pods[uid]?.evict(failure, now: context.now)
       }
-      plan(uid, &context)
+      planPod(uid, &context)
     }
     let progress = shutdownProgress
     if progress != state.progress {
@@ -58,18 +58,18 @@ extension AgentCore {
     shutdown = state
   }
 
-  private var shutdownProgress: NodeShutdown.Progress {
+  private var shutdownProgress: NodeShutdownRequest.Progress {
     guard pods.values.allSatisfy(hasStopped) else { return .stopping }
     return session.canWrite && reports.isSynced ? .reported : .stopped
   }
 
   /// Static pods may be the control plane, which `keelson down` stops last.
-  private func isExempt(_ pod: AgentPod) -> Bool {
+  private func isExemptFromShutdown(_ pod: AgentPod) -> Bool {
     shutdown?.request.preservesPods == true && StaticPod.isStatic(pod.uid)
   }
 
   private func hasStopped(_ pod: AgentPod) -> Bool {
     guard shutdown?.request.preservesPods == true else { return pod.isTerminated }
-    return isExempt(pod) || pod.hasNoRunningContainers && (pod.suspension != nil || !pod.shouldRun)
+    return isExemptFromShutdown(pod) || pod.hasNoRunningContainers && (pod.suspension != nil || !pod.shouldRun)
   }
 }

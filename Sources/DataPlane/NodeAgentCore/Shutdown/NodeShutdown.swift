@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 /// A request to shut down a node.
-public struct NodeShutdown: Hashable, Sendable {
+public struct NodeShutdownRequest: Hashable, Sendable {
   /// Distinguishes this request from earlier ones.
   public let id: String
   /// The ID of the boot to shut down. The request is ignored in any other boot.
@@ -35,14 +35,14 @@ public struct NodeShutdown: Hashable, Sendable {
   }
 
   /// After this time, critical pods no longer wait for the regular ones.
-  var regularPodsTimeMax: Duration { Self.timeMax(graceSeconds: graceSeconds) }
+  var regularPodsTimeMax: Duration { Self.maxDuration(graceSeconds: graceSeconds) }
 
   /// All pods should have stopped within this time.
   public var timeMax: Duration {
-    regularPodsTimeMax + Self.timeMax(graceSeconds: criticalGraceSeconds)
+    regularPodsTimeMax + Self.maxDuration(graceSeconds: criticalGraceSeconds)
   }
 
-  private static func timeMax(graceSeconds: Int) -> Duration {
+  private static func maxDuration(graceSeconds: Int) -> Duration {
     .seconds(DisruptionSettings.drainSecondsMax + graceSeconds + teardownSeconds)
   }
 
@@ -51,7 +51,7 @@ public struct NodeShutdown: Hashable, Sendable {
   static let rejection = PodFailure(
     reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down.")
 
-  func failure(isCritical: Bool) -> PodFailure {
+  func terminationFailure(isCritical: Bool) -> PodFailure {
     let grace = isCritical ? criticalGraceSeconds : graceSeconds
     return PodFailure(
       reason: "Terminated", message: "Pod was terminated in response to imminent node shutdown.",
@@ -82,8 +82,8 @@ public struct NodeShutdown: Hashable, Sendable {
       bytes, format: preservesPods ? Self.preservingFormat : Self.format)
     self.init(
       id: try file["id"].string(), boot: try file["boot"].string(),
-      graceSeconds: try file["graceSeconds"].graceSeconds(),
-      criticalGraceSeconds: try file["criticalGraceSeconds"].graceSeconds())
+      graceSeconds: try file["graceSeconds"].readGraceSeconds(),
+      criticalGraceSeconds: try file["criticalGraceSeconds"].readGraceSeconds())
     (self.preservesPods, drains) = (preservesPods, json?["drains"] != false)
   }
 }

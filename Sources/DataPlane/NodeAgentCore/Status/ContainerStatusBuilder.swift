@@ -4,7 +4,7 @@ import Objects
 
 /// Builds container statuses from the desired and observed states.
 struct ContainerStatusBuilder {
-  let view: PodPlanner.View
+  let view: PodPlanner.PlanInput
   /// The state that a container has before its first start.
   var waiting: PodStatus.State
   var backoff = RestartBackoff()
@@ -13,7 +13,7 @@ struct ContainerStatusBuilder {
   /// Whether the pod has completed, so that its sidecars do not restart.
   var isPodFinished = false
 
-  init(view: PodPlanner.View, waiting: PodStatus.State) {
+  init(view: PodPlanner.PlanInput, waiting: PodStatus.State) {
     self.view = view
     self.waiting = waiting
   }
@@ -28,8 +28,8 @@ struct ContainerStatusBuilder {
       let rules = pod.restartRules(of: name)
       // The desired state is missing after its file was corrupted. A terminal phase could not be
       // reverted.
-      restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.restarts(after: exit)
-      let delay = backoff.delay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
+      restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.shouldRestart(after: exit)
+      let delay = backoff.restartDelay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
         waiting = .waiting(
           reason: "CrashLoopBackOff", message: Self.backoffMessage(delay, of: name, in: pod))

@@ -3,7 +3,7 @@ public import Objects
 
 /// The administrator's settings for a Node object. The labels and taints apply only when it is
 /// created.
-public struct NodeRegistration: Hashable, Sendable {
+public struct NodeRegistrationSettings: Hashable, Sendable {
   public var labels: [String: String] = [:]
   public var taints: [Taint] = []
   /// The public addresses that a NAT gateway translates to those of the node. If nil, the Node's

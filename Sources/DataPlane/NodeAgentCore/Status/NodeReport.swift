@@ -14,18 +14,18 @@ public struct NodeReport: Hashable, Sendable {
   /// The amounts that pods can request; nil for the whole capacity.
   public var allocatable: Allocatable?
   public var podsMax = NodeReport.podsMaxDefault
-  public var registration = NodeRegistration()
+  public var registration = NodeRegistrationSettings()
   /// The installed OCI runtimes; nil if they are unknown.
   public var runtimeHandlers: RuntimeHandlers?
-  var pressures: Set<Pressure> = []
+  var pressures: Set<PressureCondition> = []
   var isShuttingDown = false
   /// The reason why the CNI plugins cannot set up pods; nil if they can, or are not used.
   public var networkProblem: String?
   /// The reason why the node's disk cannot be written; nil if it can.
   public var diskProblem: String?
   /// The last transition of each condition.
-  var transitions: [String: Transition] = [:]
-  public var isolation: Isolation
+  var transitions: [String: ConditionTransition] = [:]
+  public var isolation: IsolationSupport
   /// The port of the kubelet API; nil if the agent does not serve it.
   public var port: Int?
   /// The node's pod CIDRs, IPv4 first; empty if they should not be routed.
@@ -57,7 +57,7 @@ public struct NodeReport: Hashable, Sendable {
     }
   }
 
-  struct Transition: Hashable {
+  struct ConditionTransition: Hashable {
     let isTrue: Bool
     let time: WallTime
   }
@@ -73,7 +73,7 @@ public struct NodeReport: Hashable, Sendable {
   }
 
   /// The node's runtime, and which of the `cpu` and `memory` limits it enforces.
-  public struct Isolation: Hashable, Sendable {
+  public struct IsolationSupport: Hashable, Sendable {
     /// The default runtime: `containers`, `process` or `hollow`.
     public var runtime: String
     public var cgroupMode: String
@@ -92,7 +92,7 @@ public struct NodeReport: Hashable, Sendable {
     }
   }
 
-  public init(node: String, address: String, hostInfo: HostInfo, isolation: Isolation) {
+  public init(node: String, address: String, hostInfo: HostInfo, isolation: IsolationSupport) {
     self.node = node
     self.address = address
     self.hostInfo = hostInfo
@@ -118,7 +118,7 @@ public struct NodeReport: Hashable, Sendable {
     }
     for (size, count) in hostInfo.hugePages.sorted(by: <) {
       let total = Quantity(size * count, format: .binarySI)
-      amounts[HugePages.resource(pageBytes: size)] = .string(total.description)
+      amounts[HugePages.resourceName(pageBytes: size)] = .string(total.description)
     }
     var capacity = amounts
     for (resource, count) in devices.sorted(by: { $0.key < $1.key }) {
@@ -145,7 +145,7 @@ public struct NodeReport: Hashable, Sendable {
     guard let bytes = reservableBytes else { return nil }
     // Only four binary digits are kept, so that the report rarely changes.
     let shift = max(0, 60 - bytes.leadingZeroBitCount)
-    return .compactObject([
+    return .objectOmittingNils([
       "reservable": .string(Quantity((bytes >> shift) << shift, format: .binarySI).description),
       "csiDrivers": csiDrivers.map { .array($0.map(\.json)) },
     ])
@@ -176,7 +176,7 @@ public struct NodeReport: Hashable, Sendable {
     let metadata = MetaV1.ObjectMeta {
       ($0.name, $0.labels) = (node, StringMap(registration.labels))
     }
-    return .compactObject([
+    return .objectOmittingNils([
       "apiVersion": "v1", "kind": "Node",
       "hasNoExternalIP": registration.externalAddresses == [] ? true : nil,
       "metadata": metadata.value, "spec": spec.value, "status": status.value,
@@ -212,13 +212,13 @@ public struct NodeReport: Hashable, Sendable {
       (Self.limitsUnenforcedCondition, !isolation.unenforcedLimits.isEmpty),
       (Self.containersUnavailableCondition, isolation.containerSupportError != nil),
     ]
-    let pressureConditions = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
+    let pressureConditions = PressureCondition.allCases.map { ($0.rawValue, pressures.contains($0)) }
     return [("Ready", notReadyMessage == nil)] + pressureConditions + customConditions
   }
 
-  mutating func recordTransitions(at time: WallTime) {
+  mutating func recordConditionTransitions(at time: WallTime) {
     for (type, isTrue) in states where transitions[type]?.isTrue != isTrue {
-      transitions[type] = Transition(isTrue: isTrue, time: time)
+      transitions[type] = ConditionTransition(isTrue: isTrue, time: time)
     }
   }
 

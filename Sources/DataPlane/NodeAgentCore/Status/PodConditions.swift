@@ -7,7 +7,7 @@ struct PodConditions {
   let uninitialized: [String]
   /// The containers that determine the pod's readiness: sidecars and regular containers.
   let containers: [PodStatus.ContainerStatus]
-  let view: PodPlanner.View
+  let view: PodPlanner.PlanInput
 
   private var startTime: WallTime? { view.observedState?.firstStart }
 

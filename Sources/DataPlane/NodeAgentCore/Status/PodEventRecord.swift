@@ -1,5 +1,5 @@
 /// Identifies a pod in the API.
-public struct PodName: Hashable, Sendable {
+public struct PodIdentity: Hashable, Sendable {
   public var namespace: String
   public var name: String
   public var uid: String
@@ -13,7 +13,7 @@ public struct PodName: Hashable, Sendable {
 
 /// An event about a pod, to be written as a core/v1 Event. Delivery is best effort.
 public struct PodEventRecord: Hashable, Sendable {
-  public var pod: PodName
+  public var pod: PodIdentity
   /// The container that the event refers to, such as `spec.containers{web}`; empty for the whole
   /// pod.
   public var fieldPath: String
@@ -21,7 +21,7 @@ public struct PodEventRecord: Hashable, Sendable {
   public var reason: String
   public var message: String
 
-  public init(pod: PodName, fieldPath: String, isWarning: Bool, reason: String, message: String) {
+  public init(pod: PodIdentity, fieldPath: String, isWarning: Bool, reason: String, message: String) {
     self.pod = pod
     self.fieldPath = fieldPath
     self.isWarning = isWarning
@@ -47,9 +47,9 @@ struct EventMessage: Equatable, Sendable {
     EventMessage(isWarning: true, reason: reason, message: message, container: container)
   }
 
-  func event(of pod: Pod) -> PodEventRecord {
+  func eventRecord(of pod: Pod) -> PodEventRecord {
     let lists = zip(
-      PodSetup.containerLists, [pod.initContainers, pod.containers, pod.ephemeralContainers])
+      ContainerPodSetup.containerLists, [pod.initContainers, pod.containers, pod.ephemeralContainers])
     let list = lists.first { $0.1.contains { $0.name == container } }?.0
     return PodEventRecord(
       pod: pod.apiName, fieldPath: list.map { "spec.\($0){\(container ?? "")}" } ?? "",

@@ -81,7 +81,7 @@ public struct PodStatus: Equatable, Sendable {
 
   /// Computes the status from the desired and observed state. All times come from the observed
   /// state, so the same view always produces the same status.
-  public init(_ view: PodPlanner.View, backoff: RestartBackoff) {
+  public init(_ view: PodPlanner.PlanInput, backoff: RestartBackoff) {
     switch view.intent {
     case .run(let pod), .stop(let pod):
       if let failure = view.desiredState?.failure, view.desiredState?.containers.isEmpty == true,
@@ -105,7 +105,7 @@ public struct PodStatus: Equatable, Sendable {
   }
 
   /// Creates a status without a pod object, from the containers in the desired state.
-  private init(phase: Phase, reason: String, message: String, view: PodPlanner.View) {
+  private init(phase: Phase, reason: String, message: String, view: PodPlanner.PlanInput) {
     self.phase = phase
     self.reason = reason
     self.message = message
@@ -124,7 +124,7 @@ public struct PodStatus: Equatable, Sendable {
     containers = []
   }
 
-  private init(_ pod: Pod, view: PodPlanner.View, backoff: RestartBackoff) {
+  private init(_ pod: Pod, view: PodPlanner.PlanInput, backoff: RestartBackoff) {
     let failure = view.desiredState?.failure
     let reason =
       view.waitingReason?.reason
@@ -149,7 +149,7 @@ public struct PodStatus: Equatable, Sendable {
     }
     let all = initStatuses + main
     let allTerminated = all.allSatisfy(\.isTerminated)
-    var phase = Self.phase(main)
+    var phase = Self.computePhase(main)
     if !incomplete.isEmpty {
       // A pod that ran before its node's reboot stays Running while it is initialized again.
       phase = cannotStart || allTerminated ? .failed : phase == .running ? .running : .pending
@@ -184,7 +184,7 @@ public struct PodStatus: Equatable, Sendable {
 
   /// Computes the phase like the kubelet's getPhase: Pending until every container has started,
   /// Succeeded or Failed once all have terminated permanently, and otherwise Running.
-  private static func phase(_ containers: [ContainerStatus]) -> Phase {
+  private static func computePhase(_ containers: [ContainerStatus]) -> Phase {
     var terminated = 0
     var failed = 0
     for container in containers {

@@ -29,7 +29,7 @@ public struct PodReport: Equatable, Sendable {
   /// `desiredRevision`.
   public var json: JSONValue {
     var pod = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
-    pod.json["metadata"] = PodName(namespace: namespace, name: name, uid: uid).reference
+    pod.json["metadata"] = PodIdentity(namespace: namespace, name: name, uid: uid).reference
     pod.json["desiredRevision"] = .number(desiredRevision)
     pod.status = status.view
     pod.json["staticPod"] = staticPod

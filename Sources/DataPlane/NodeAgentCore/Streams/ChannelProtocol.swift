@@ -48,14 +48,14 @@ struct ChannelProtocol: Hashable, Sendable {
 
   /// Selects the first supported protocol that the client offers, and returns the response headers.
   static func negotiate(
-    _ fields: HeaderFields, for purpose: StreamPurpose, sha1: (Bytes) -> Bytes
+    _ fields: HeaderFields, for purpose: StreamOperation, sha1: (Bytes) -> Bytes
   ) throws(AgentPortError) -> (dialect: ChannelProtocol, answer: HeaderFields) {
     let supported = if case .command = purpose { commands } else { portForwards }
     if let handshake = WebSocketHandshake(fields) {
       guard !handshake.subprotocols.isEmpty else {
         return (ChannelProtocol(.channels), handshake.responseFields(subprotocol: nil, sha1: sha1))
       }
-      let (name, selected) = try choose(
+      let (name, selected) = try chooseProtocol(
         handshake.subprotocols, supported.filter { $1.transport != .spdy })
       return (selected, handshake.responseFields(subprotocol: name, sha1: sha1))
     }
@@ -64,12 +64,12 @@ struct ChannelProtocol: Hashable, Sendable {
         .badRequest, "unable to upgrade: expected SPDY/3.1, or WebSocket version 13 with a key")
     }
     let field: Bytes = "x-stream-protocol-version"
-    let (name, selected) = try choose(
-      fields.list(field), supported.filter { $1.transport == .spdy })
+    let (name, selected) = try chooseProtocol(
+      fields.listElements(field), supported.filter { $1.transport == .spdy })
     return (selected, ["connection": "Upgrade", "upgrade": "SPDY/3.1", field: Bytes(name)])
   }
 
-  private static func choose(
+  private static func chooseProtocol(
     _ offers: [String], _ supported: [(name: String, ChannelProtocol)]
   ) throws(AgentPortError) -> (String, ChannelProtocol) {
     for offer in offers {

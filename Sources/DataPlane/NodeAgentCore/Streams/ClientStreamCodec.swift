@@ -44,7 +44,7 @@ struct ClientStreamCodec: Sendable {
   private mutating func readMessages(_ bytes: Bytes, into result: inout ReadResult) {
     var input = bytes
     do {
-      while result.closeReason == nil, let message = try messages.next(from: &input) {
+      while result.closeReason == nil, let message = try messages.nextMessage(from: &input) {
         switch message.kind {
         case .text, .binary: readPayload(message.payload, into: &result)
         case .ping: result.replies += encode(WebSocketMessage(.pong, message.payload))
@@ -81,7 +81,7 @@ struct ClientStreamCodec: Sendable {
   private mutating func readFrames(_ bytes: Bytes, into result: inout ReadResult) {
     var input = bytes
     do {
-      while result.closeReason == nil, let frame = try frames.next(from: &input) {
+      while result.closeReason == nil, let frame = try frames.nextFrame(from: &input) {
         switch frame {
         // A client's stream IDs are odd and increasing (SPDY/3.1 §2.3.2), so none is reused.
         case .open(let stream, _, _) where stream.isMultiple(of: 2) || stream <= latestStream:
@@ -106,7 +106,7 @@ struct ClientStreamCodec: Sendable {
   // MARK: - To the client
 
   /// Returns the bytes to send, or nothing if the protocol cannot express the command.
-  mutating func write(_ command: ClientStreamCommand) -> [Bytes] {
+  mutating func encodeCommand(_ command: ClientStreamCommand) -> [Bytes] {
     switch command {
     case .accept(let stream): encode(.accept(stream: stream))
     case .reject(let stream): encode(.reset(stream: stream, status: SPDYFrame.refusedStream))

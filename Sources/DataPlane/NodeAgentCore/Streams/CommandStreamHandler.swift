@@ -9,13 +9,13 @@ struct CommandStreamHandler: SessionStreamHandler {
   private let streamProtocol: ChannelProtocol
   private var state = State.openingStreams(pending: [])
   /// The streams that are open, in the order in which they were opened.
-  private var streams: [(role: Role, number: UInt32)] = []
+  private var streams: [(role: StreamRole, number: UInt32)] = []
   private var frames = SupervisorFrameReader()
   private var sizes = TerminalSizeReader()
   private var hasInputEnded = false
 
   /// The raw values are SPDY's stream types, in the order of the WebSocket channels.
-  private enum Role: String, CaseIterable {
+  private enum StreamRole: String, CaseIterable {
     case stdin, stdout, stderr
     case outcome = "error"
     case resize
@@ -28,7 +28,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     case finished
   }
 
-  private static let link = LinkID(0)
+  private static let link = PodConnectionID(0)
   private static let inputFrameBytes = 64 << 10
   private static let pendingBytesMax = 64 << 10
 
@@ -39,13 +39,13 @@ struct CommandStreamHandler: SessionStreamHandler {
 
   mutating func start(into actions: inout [StreamAction]) {
     guard !streamProtocol.transport.opensStreams else { return }
-    streams = zip(Role.allCases, 0...).filter { isRequested($0.0) }
+    streams = zip(StreamRole.allCases, 0...).filter { isRequested($0.0) }
     // Clients treat an empty message on the first channel that they read as the start signal.
     send(Bytes(), as: [.stdout, .stderr].first(where: isRequested) ?? .outcome, &actions)
-    startIfAllOpen(&actions)
+    startIfAllStreamsOpen(&actions)
   }
 
-  private func isRequested(_ role: Role) -> Bool {
+  private func isRequested(_ role: StreamRole) -> Bool {
     switch role {
     case .stdin: request.hasInput
     case .stdout: request.hasOutput
@@ -56,9 +56,9 @@ struct CommandStreamHandler: SessionStreamHandler {
     }
   }
 
-  private mutating func startIfAllOpen(_ actions: inout [StreamAction]) {
+  private mutating func startIfAllStreamsOpen(_ actions: inout [StreamAction]) {
     guard case .openingStreams(let pending) = state,
-      streams.count == Role.allCases.count(where: isRequested)
+      streams.count == StreamRole.allCases.count(where: isRequested)
     else { return }
     state = .running
     actions.append(.link(Self.link, .connect(.supervisor)))
@@ -72,20 +72,20 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch event {
     case .opened(let stream, let fields):
       guard case .openingStreams = state,
-        let role = Role(rawValue: fields["streamtype"]?.text ?? ""),
-        isRequested(role), number(of: role) == nil
+        let role = StreamRole(rawValue: fields["streamtype"]?.text ?? ""),
+        isRequested(role), streamNumber(of: role) == nil
       else { return actions.append(.client(.reject(stream))) }
       streams.append((role, stream))
       actions.append(.client(.accept(stream)))
-      startIfAllOpen(&actions)
-    case .data(number(of: .stdin), let bytes) where !hasInputEnded:
+      startIfAllStreamsOpen(&actions)
+    case .data(streamNumber(of: .stdin), let bytes) where !hasInputEnded:
       for start in stride(from: 0, to: bytes.count, by: Self.inputFrameBytes) {
         sendToSupervisor(.input(bytes.dropFirst(start).prefix(Self.inputFrameBytes)), &actions)
       }
-    case .data(number(of: .resize), let bytes):
-      guard let size = sizes.latest(with: bytes) else { return }
+    case .data(streamNumber(of: .resize), let bytes):
+      guard let size = sizes.parseLatestSize(with: bytes) else { return }
       sendToSupervisor(.resize(columns: size.columns, rows: size.rows), &actions)
-    case .ended(number(of: .stdin)), .reset(number(of: .stdin)):
+    case .ended(streamNumber(of: .stdin)), .reset(streamNumber(of: .stdin)):
       if !hasInputEnded { sendToSupervisor(.inputEnd, &actions) }
       hasInputEnded = true
     case .data, .ended, .reset: break
@@ -97,7 +97,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch state {
     case .openingStreams(let pending) where pending.count > Self.pendingBytesMax:
       finish(
-        failure("the client sent too much input before it opened all of the session's streams"),
+        failedOutcome("the client sent too much input before it opened all of the session's streams"),
         &actions)
     case .openingStreams(let pending):
       state = .openingStreams(pending: pending + frame.encoded.array)
@@ -108,17 +108,17 @@ struct CommandStreamHandler: SessionStreamHandler {
 
   // MARK: - From the supervisor
 
-  mutating func handle(_ event: LinkEvent, on link: LinkID, into actions: inout [StreamAction]) {
+  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]) {
     switch event {
     case .received(let bytes):
       do {
-        for frame in try frames.read(bytes) { handle(frame, &actions) }
+        for frame in try frames.readFrames(bytes) { handle(frame, &actions) }
       } catch {
-        finish(failure("invalid response from the pod supervisor: \(error)"), &actions)
+        finish(failedOutcome("invalid response from the pod supervisor: \(error)"), &actions)
       }
     case .unreachable(let reason):
-      finish(failure("cannot connect to the pod supervisor: \(reason)"), &actions)
-    case .ended, .closed: finish(failure("the pod supervisor has exited"), &actions)
+      finish(failedOutcome("cannot connect to the pod supervisor: \(reason)"), &actions)
+    case .ended, .closed: finish(failedOutcome("the pod supervisor has exited"), &actions)
     }
   }
 
@@ -130,7 +130,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     // After an attach, kubectl reads the exit code from the pod. Here it would indicate a failed
     // attach.
     case .exited(let code): finish(.exited(code: request.command.isEmpty ? 0 : code), &actions)
-    case .failed(let reason): finish(failure(reason), &actions)
+    case .failed(let reason): finish(failedOutcome(reason), &actions)
     case .open, .input, .inputEnd, .resize, .kill: break
     }
   }
@@ -138,10 +138,10 @@ struct CommandStreamHandler: SessionStreamHandler {
   /// Reports a failure, because over SPDY kubectl treats a connection that closes without a status
   /// as a success.
   mutating func interrupt(because reason: String, into actions: inout [StreamAction]) {
-    finish(failure(reason), &actions)
+    finish(failedOutcome(reason), &actions)
   }
 
-  private func failure(_ reason: String) -> CommandOutcome {
+  private func failedOutcome(_ reason: String) -> CommandOutcome {
     let operation = request.command.isEmpty ? "attaching to" : "executing command in"
     return .failed("error \(operation) container: \(reason)")
   }
@@ -159,9 +159,9 @@ struct CommandStreamHandler: SessionStreamHandler {
     actions += streams.map { .client(.end($0.number)) } + [.client(.finish)]
   }
 
-  private func send(_ bytes: Bytes, as role: Role, _ actions: inout [StreamAction]) {
-    if let stream = number(of: role) { actions.append(.client(.send(stream, bytes))) }
+  private func send(_ bytes: Bytes, as role: StreamRole, _ actions: inout [StreamAction]) {
+    if let stream = streamNumber(of: role) { actions.append(.client(.send(stream, bytes))) }
   }
 
-  private func number(of role: Role) -> UInt32? { streams.first { $0.role == role }?.number }
+  private func streamNumber(of role: StreamRole) -> UInt32? { streams.first { $0.role == role }?.number }
 }

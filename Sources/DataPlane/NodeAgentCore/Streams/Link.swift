@@ -1,7 +1,7 @@
 public import Base
 
 /// Identifies one of a session's links, which are its connections into the pod.
-public struct LinkID: Hashable, Sendable {
+public struct PodConnectionID: Hashable, Sendable {
   let number: UInt32
 
   init(_ number: UInt32) {
@@ -10,16 +10,16 @@ public struct LinkID: Hashable, Sendable {
 }
 
 /// The destination of a link.
-public enum LinkTarget: Hashable, Sendable {
+public enum PodConnectionTarget: Hashable, Sendable {
   case supervisor
   /// A TCP port of the pod's localhost.
   case port(UInt16)
 }
 
 /// An operation that the I/O layer performs on a link.
-public enum LinkCommand: Hashable, Sendable {
+public enum PodConnectionCommand: Hashable, Sendable {
   /// Other commands may follow before the connection is established.
-  case connect(LinkTarget)
+  case connect(PodConnectionTarget)
   case send(Bytes)
   /// Half-closes the link, and continues to read for a while.
   case endOutput
@@ -28,7 +28,7 @@ public enum LinkCommand: Hashable, Sendable {
 }
 
 /// An event on a link.
-public enum LinkEvent: Hashable, Sendable {
+public enum PodConnectionEvent: Hashable, Sendable {
   case unreachable(reason: String)
   case received(Bytes)
   /// The peer has half-closed the link: it sends no more, but may still read.

@@ -31,7 +31,7 @@ struct PortForwardStreamHandler: SessionStreamHandler {
       var label = ByteBuffer()
       label.write(littleEndian: port)
       actions += [stream, stream + 1].map { .client(.send($0, label.bytes)) }
-      connect(stream, Connection(errorStream: stream + 1, port: port), &actions)
+      connectToPodPort(stream, Connection(errorStream: stream + 1, port: port), &actions)
     }
   }
 
@@ -39,33 +39,33 @@ struct PortForwardStreamHandler: SessionStreamHandler {
     actions.append(.client(.finish))
   }
 
-  private mutating func connect(
+  private mutating func connectToPodPort(
     _ stream: UInt32, _ connection: Connection, _ actions: inout [StreamAction]
   ) {
     connections[stream] = connection
-    actions.append(.link(LinkID(stream), .connect(.port(connection.port))))
+    actions.append(.link(PodConnectionID(stream), .connect(.port(connection.port))))
   }
 
   // MARK: - From the client
 
   mutating func handle(_ event: ClientStreamEvent, into actions: inout [StreamAction]) {
     switch event {
-    case .opened(let stream, let fields): open(stream, fields, &actions)
+    case .opened(let stream, let fields): handleStreamOpened(stream, fields, &actions)
     case .data(let stream, let bytes):
       guard connections[stream]?.hasClientClosed == false else { return }
-      actions.append(.link(LinkID(stream), .send(bytes)))
+      actions.append(.link(PodConnectionID(stream), .send(bytes)))
     case .ended(let stream):
       guard let connection = connections[stream], !connection.hasClientClosed else { return }
-      if connection.hasPodClosed { return remove(stream, &actions) }
+      if connection.hasPodClosed { return removeConnection(stream, &actions) }
       connections[stream]?.hasClientClosed = true
-      actions.append(.link(LinkID(stream), .endOutput))
+      actions.append(.link(PodConnectionID(stream), .endOutput))
     case .reset(let stream):
       unpaired = unpaired.filter { $0.value != stream }
-      remove(stream, &actions)
+      removeConnection(stream, &actions)
     }
   }
 
-  private mutating func open(
+  private mutating func handleStreamOpened(
     _ stream: UInt32, _ fields: HeaderFields, _ actions: inout [StreamAction]
   ) {
     let (type, pair) = (fields["streamtype"], fields["requestid"] ?? Bytes())
@@ -75,7 +75,7 @@ struct PortForwardStreamHandler: SessionStreamHandler {
       actions.append(.client(.accept(stream)))
     } else if type == "data", port > 0, let errorStream = unpaired.removeValue(forKey: pair) {
       actions.append(.client(.accept(stream)))
-      connect(stream, Connection(errorStream: errorStream, port: port), &actions)
+      connectToPodPort(stream, Connection(errorStream: errorStream, port: port), &actions)
     } else {
       actions.append(.client(.reject(stream)))
     }
@@ -83,7 +83,7 @@ struct PortForwardStreamHandler: SessionStreamHandler {
 
   // MARK: - From the pod
 
-  mutating func handle(_ event: LinkEvent, on link: LinkID, into actions: inout [StreamAction]) {
+  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]) {
     let stream = link.number
     guard let connection = connections[stream] else { return }
     switch event {
@@ -91,13 +91,13 @@ struct PortForwardStreamHandler: SessionStreamHandler {
     case .unreachable(let reason):
       let message = "error forwarding port \(connection.port) to pod: \(reason)"
       actions.append(.client(.send(connection.errorStream, Bytes(message))))
-      remove(stream, &actions)
+      removeConnection(stream, &actions)
     // WebSocket channels cannot signal a half-close.
     case .ended where !connection.hasClientClosed && fixedPorts.isEmpty:
       endStreams(stream, &actions)
     // A broken connection is not reported as an error, because kubectl would close all other
     // connections too.
-    case .ended, .closed: remove(stream, &actions)
+    case .ended, .closed: removeConnection(stream, &actions)
     }
   }
 
@@ -108,10 +108,10 @@ struct PortForwardStreamHandler: SessionStreamHandler {
     actions += [stream, connection.errorStream].map { .client(.end($0)) }
   }
 
-  private mutating func remove(_ stream: UInt32, _ actions: inout [StreamAction]) {
+  private mutating func removeConnection(_ stream: UInt32, _ actions: inout [StreamAction]) {
     endStreams(stream, &actions)
     guard connections.removeValue(forKey: stream) != nil else { return }
-    actions.append(.link(LinkID(stream), .disconnect))
+    actions.append(.link(PodConnectionID(stream), .disconnect))
     if connections.isEmpty, !fixedPorts.isEmpty { actions.append(.client(.finish)) }
   }
 }

@@ -5,7 +5,7 @@ import HTTP
 protocol SessionStreamHandler: Sendable {
   mutating func start(into actions: inout [StreamAction])
   mutating func handle(_ event: ClientStreamEvent, into actions: inout [StreamAction])
-  mutating func handle(_ event: LinkEvent, on link: LinkID, into actions: inout [StreamAction])
+  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction])
   /// Sends the final messages before the server closes the connection.
   mutating func interrupt(because reason: String, into actions: inout [StreamAction])
 }
@@ -34,5 +34,5 @@ enum ClientStreamCommand {
 /// An action that a stream handler requests.
 enum StreamAction {
   case client(ClientStreamCommand)
-  case link(LinkID, LinkCommand)
+  case link(PodConnectionID, PodConnectionCommand)
 }

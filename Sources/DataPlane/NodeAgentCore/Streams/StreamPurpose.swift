@@ -13,7 +13,7 @@ public struct AgentPortError: Error, Equatable, Sendable {
 }
 
 /// The operation that a client requests on a pod, parsed from a query in the kubelet's format.
-public enum StreamPurpose: Equatable, Sendable {
+public enum StreamOperation: Equatable, Sendable {
   /// Runs a command in a container, or attaches to one.
   case command(StreamRequest)
   /// Connects to ports of the pod. SPDY clients specify them later.
@@ -22,8 +22,8 @@ public enum StreamPurpose: Equatable, Sendable {
   /// Each port uses two channels, and the channel of a base64 message must be an ASCII character.
   private static let portsMax = 40
 
-  public static func exec(in container: String, _ query: URLQuery) throws(AgentPortError) -> Self {
-    var request = try request(container, query)
+  public static func parseExec(in container: String, _ query: URLQuery) throws(AgentPortError) -> Self {
+    var request = try parseStreamRequest(container, query)
     request.command = query.values(of: "command")
     guard !request.command.isEmpty else {
       throw AgentPortError(.badRequest, "you must specify a command")
@@ -31,12 +31,12 @@ public enum StreamPurpose: Equatable, Sendable {
     return .command(request)
   }
 
-  public static func attach(to container: String, _ query: URLQuery) throws(AgentPortError) -> Self
+  public static func parseAttach(to container: String, _ query: URLQuery) throws(AgentPortError) -> Self
   {
-    .command(try request(container, query))
+    .command(try parseStreamRequest(container, query))
   }
 
-  public static func forward(_ query: URLQuery) throws(AgentPortError) -> Self {
+  public static func parsePortForward(_ query: URLQuery) throws(AgentPortError) -> Self {
     var ports: [UInt16] = []
     for text in query.values(of: "port").flatMap({ $0.split(byte: ",") }) {
       guard let port = UInt16(text), port > 0 else {
@@ -50,7 +50,7 @@ public enum StreamPurpose: Equatable, Sendable {
     return .portForward(ports: ports)
   }
 
-  private static func request(
+  private static func parseStreamRequest(
     _ container: String, _ query: URLQuery
   ) throws(AgentPortError) -> StreamRequest {
     // A terminal has only one output.

@@ -23,7 +23,7 @@ public struct StreamSession: Sendable {
     /// The 101 response has been sent.
     case switched
     case received(Bytes)
-    case link(LinkID, LinkEvent)
+    case link(PodConnectionID, PodConnectionEvent)
     /// The server ends the session early.
     case interrupted(reason: String)
   }
@@ -31,7 +31,7 @@ public struct StreamSession: Sendable {
   public enum Effect: Hashable, Sendable {
     /// One complete message or frame for the client.
     case send(Bytes)
-    case link(LinkID, LinkCommand)
+    case link(PodConnectionID, PodConnectionCommand)
     /// Closes the client's connection and all links. It is the last effect.
     case close(CloseReason)
   }
@@ -58,7 +58,7 @@ public struct StreamSession: Sendable {
 
   /// Negotiates a protocol from the request headers. The WebSocket handshake needs `sha1`.
   public init(
-    _ purpose: StreamPurpose, fields: HeaderFields, sha1: (Bytes) -> Bytes
+    _ purpose: StreamOperation, fields: HeaderFields, sha1: (Bytes) -> Bytes
   ) throws(AgentPortError) {
     let (streamProtocol, responseHeaders) = try ChannelProtocol.negotiate(
       fields, for: purpose, sha1: sha1)
@@ -96,7 +96,7 @@ public struct StreamSession: Sendable {
       switch action {
       case .client(let command):
         if case .finish = command { isFinished = true }
-        effects += codec.write(command).map(Effect.send)
+        effects += codec.encodeCommand(command).map(Effect.send)
       case .link(let link, let command): effects.append(.link(link, command))
       }
     }

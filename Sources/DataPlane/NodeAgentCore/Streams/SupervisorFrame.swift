@@ -138,7 +138,7 @@ public struct SupervisorFrameReader: Sendable {
   public init() {}
 
   /// Appends bytes, and returns the frames that they complete.
-  public mutating func read(_ bytes: Bytes) throws(Failure) -> [SupervisorFrame] {
+  public mutating func readFrames(_ bytes: Bytes) throws(Failure) -> [SupervisorFrame] {
     pending.write(bytes)
     var rest = pending.bytes
     var frames: [SupervisorFrame] = []

@@ -10,7 +10,7 @@ struct TerminalSizeReader: Sendable {
   private static let objectEnd = UInt8(ascii: "}")
 
   /// Returns the last size that these bytes complete, or nil if it is invalid.
-  mutating func latest(with bytes: Bytes) -> (columns: UInt16, rows: UInt16)? {
+  mutating func parseLatestSize(with bytes: Bytes) -> (columns: UInt16, rows: UInt16)? {
     var objects = (unfinished + bytes.array).suffix(Self.bufferBytesMax)
       .split(separator: Self.objectEnd, omittingEmptySubsequences: false)
     unfinished = Array(objects.removeLast())

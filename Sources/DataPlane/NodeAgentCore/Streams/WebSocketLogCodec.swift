@@ -27,10 +27,10 @@ public struct WebSocketLogCodec: Sendable {
   }
 
   /// Processes the client's bytes. Only ping and close messages have an effect.
-  public mutating func read(_ bytes: Bytes) -> (reply: Bytes, isLast: Bool) {
+  public mutating func handleClientBytes(_ bytes: Bytes) -> (reply: Bytes, isLast: Bool) {
     var (input, reply) = (bytes, Bytes())
     do {
-      while let message = try messages.next(from: &input) {
+      while let message = try messages.nextMessage(from: &input) {
         if message.kind == .close { return (Self.end, true) }
         // It is enough to respond to the latest ping (RFC 6455 §5.5.3).
         if message.kind == .ping { reply = WebSocketMessage(.pong, message.payload).encoded }

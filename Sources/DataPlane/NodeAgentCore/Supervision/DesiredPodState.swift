@@ -67,11 +67,11 @@ public struct DesiredContainerState: Hashable, Sendable {
   /// exponent.
   public var consecutiveRestarts: Int
   /// Set if the attempt must stop, or must not start if it has not started yet.
-  public var stop: Stop?
+  public var stop: StopRequest?
 
   /// A request to send SIGTERM now and SIGKILL after the grace period. A period of 0 kills
   /// immediately.
-  public struct Stop: Hashable, Sendable {
+  public struct StopRequest: Hashable, Sendable {
     public var graceMilliseconds: Int64
     /// The generation that first requested the stop. An observed state of this generation or later
     /// reflects it.
@@ -90,7 +90,7 @@ public struct DesiredContainerState: Hashable, Sendable {
   /// restarted regardless of the restart policy.
   var isStoppedWithoutFailure: Bool { stop.map { !$0.isProbeFailure } ?? false }
 
-  public init(spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: Stop? = nil) {
+  public init(spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: StopRequest? = nil) {
     self.spec = spec
     self.attempt = attempt
     self.consecutiveRestarts = consecutiveRestarts

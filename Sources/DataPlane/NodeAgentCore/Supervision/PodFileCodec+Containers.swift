@@ -8,7 +8,7 @@ extension OCIContainer {
     let pages = hugePages.sorted(by: <).map { size, limit -> JSONValue in
       ["pageBytes": .integer(size), "limitBytes": .integer(limit)]
     }
-    return .compactObject([
+    return .objectOmittingNils([
       "imageName": .string(imageName), "image": image.json, "sandbox": .string(sandboxID),
       "security": security.json, "mounts": .array(mounts.map(\.json)), "resources": resources.json,
       "input": .bool(console.hasInput), "inputOnce": .bool(console.closesInputOnce),
@@ -26,12 +26,12 @@ extension OCIContainer {
 
   init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
-      imageName: try reader["imageName"].string(), image: try LocalImage(reader["image"].required())
+      imageName: try reader["imageName"].string(), image: try LocalImage(reader["image"].requirePresent())
     )
     sandboxID = try reader["sandbox"].string()
-    security = try ContainerSecurity(reader["security"].required())
-    for mount in try reader["mounts"].required().list() { mounts.append(try VolumeMount(mount)) }
-    resources = try ContainerResources(reader["resources"].required())
+    security = try ContainerSecurityContext(reader["security"].requirePresent())
+    for mount in try reader["mounts"].requirePresent().list() { mounts.append(try VolumeMount(mount)) }
+    resources = try ContainerResources(reader["resources"].requirePresent())
     console.hasInput = try reader["input"].bool()
     console.closesInputOnce = try reader["inputOnce"].bool()
     console.isTerminal = try reader["terminal"].bool()
@@ -39,10 +39,10 @@ extension OCIContainer {
     terminationMessagePath = try reader["terminationMessagePath"].string()
     fallsBackToLogs = try reader["fallsBackToLogs"].bool()
     target = try reader["target"].string()
-    if let field = reader.optional("runtime") { runtime = try field.string() }
+    if let field = reader.optionalMember("runtime") { runtime = try field.string() }
     for device in try reader["blockDevices"].list() { blockDevices.append(try VolumeMount(device)) }
-    sharedMemoryBytes = try reader.optional("sharedMemoryBytes")?.integer() ?? 0
-    if let field = reader.optional("options") { options = try ContainerOptions(field) }
+    sharedMemoryBytes = try reader.optionalMember("sharedMemoryBytes")?.integer() ?? 0
+    if let field = reader.optionalMember("options") { options = try ContainerOptions(field) }
     edits = try ContainerEdits(reader["edits"])
     for entry in try reader["hugePages"].list() {
       hugePages[try entry["pageBytes"].integer()] = try entry["limitBytes"].integer()
@@ -52,13 +52,13 @@ extension OCIContainer {
 
 extension LocalImage {
   fileprivate var json: JSONValue {
-    func list(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
-    return .compactObject([
-      "id": .string(id), "digestName": .string(digestName), "layers": list(layers),
-      "sizeBytes": .number(JSONNumber(sizeBytes)), "entrypoint": list(entrypoint),
-      "command": list(command), "environment": list(environment),
+    func stringArrayJSON(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
+    return .objectOmittingNils([
+      "id": .string(id), "digestName": .string(digestName), "layers": stringArrayJSON(layers),
+      "sizeBytes": .number(JSONNumber(sizeBytes)), "entrypoint": stringArrayJSON(entrypoint),
+      "command": stringArrayJSON(command), "environment": stringArrayJSON(environment),
       "workingFolder": .string(workingDirectory), "user": .string(user),
-      "stopSignal": .string(stopSignal), "volumes": list(volumes),
+      "stopSignal": .string(stopSignal), "volumes": stringArrayJSON(volumes),
       "healthCheck": healthCheck.isEmpty ? .none : .string(healthCheck),
     ])
   }
@@ -66,22 +66,22 @@ extension LocalImage {
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(id: try reader["id"].string())
     digestName = try reader["digestName"].string()
-    layers = try reader["layers"].required().strings()
+    layers = try reader["layers"].requirePresent().strings()
     sizeBytes = try reader["sizeBytes"].integer()
-    entrypoint = try reader["entrypoint"].required().strings()
-    command = try reader["command"].required().strings()
-    environment = try reader["environment"].required().strings()
+    entrypoint = try reader["entrypoint"].requirePresent().strings()
+    command = try reader["command"].requirePresent().strings()
+    environment = try reader["environment"].requirePresent().strings()
     workingDirectory = try reader["workingFolder"].string()
     user = try reader["user"].string()
     stopSignal = try reader["stopSignal"].string()
-    volumes = try reader["volumes"].required().strings()
-    healthCheck = try reader.optional("healthCheck")?.string() ?? ""
+    volumes = try reader["volumes"].requirePresent().strings()
+    healthCheck = try reader.optionalMember("healthCheck")?.string() ?? ""
   }
 }
 
 extension VolumeMount {
   fileprivate var json: JSONValue {
-    .compactObject([
+    .objectOmittingNils([
       "volume": .string(volume), "subPath": .string(subPath), "target": .string(target),
       "access": .string(access.rawValue), "propagation": .string(propagation.rawValue),
       "createsSubPath": createsSubPath ? .none : .bool(false),
@@ -91,9 +91,9 @@ extension VolumeMount {
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(volume: try reader["volume"].string(), target: try reader["target"].string())
     subPath = try reader["subPath"].string()
-    createsSubPath = try reader.optional("createsSubPath")?.bool() ?? true
-    access = try reader["access"].enumCase()
-    propagation = try reader["propagation"].enumCase()
+    createsSubPath = try reader.optionalMember("createsSubPath")?.bool() ?? true
+    access = try reader["access"].readEnumCase()
+    propagation = try reader["propagation"].readEnumCase()
   }
 }
 
@@ -117,16 +117,16 @@ extension Sandbox {
 
   init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(id: try reader["id"].string())
-    if let field = reader.optional("network") { network = try field.string() }
-    if let field = reader.optional("ipc") { ipc = try field.string() }
-    if let field = reader.optional("uts") { uts = try field.string() }
-    if let part = reader.optional("users") {
+    if let field = reader.optionalMember("network") { network = try field.string() }
+    if let field = reader.optionalMember("ipc") { ipc = try field.string() }
+    if let field = reader.optionalMember("uts") { uts = try field.string() }
+    if let part = reader.optionalMember("users") {
       users = UserNamespace(
         path: try part["path"].string(), firstHostID: try part["firstHostID"].integer(),
         count: try part["count"].integer())
     }
-    processes = try reader["processes"].enumCase()
-    for mount in try reader["mounts"].required().list() { mounts.append(try BindMount(mount)) }
+    processes = try reader["processes"].readEnumCase()
+    for mount in try reader["mounts"].requirePresent().list() { mounts.append(try BindMount(mount)) }
   }
 }
 
@@ -141,7 +141,7 @@ extension BindMount {
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       source: try reader["source"].string(), target: try reader["target"].string(),
-      access: try reader["access"].enumCase())
-    propagation = try reader["propagation"].enumCase()
+      access: try reader["access"].readEnumCase())
+    propagation = try reader["propagation"].readEnumCase()
   }
 }

@@ -76,27 +76,27 @@ extension DesiredPodState {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
     var containers: [DesiredContainerState] = []
-    for element in try file["containers"].required().list() {
+    for element in try file["containers"].requirePresent().list() {
       containers.append(try DesiredContainerState(element))
     }
     self.init(
-      generation: try file["generation"].counter(), containers: containers,
+      generation: try file["generation"].readBoundedInteger(), containers: containers,
       isReleased: try file["released"].bool())
-    if let reader = file.optional("sandbox") { sandbox = try Sandbox(reader) }
-    if let field = file.optional("admittedAt") { admittedAt = try field.time() }
-    if let field = file.optional("addresses") { addresses = try field.required().strings() }
-    if let reader = file.optional("resources") { resources = try PodResources(reader) }
-    if let field = file.optional("oomOverride") {
-      oomOverride = try field.enumCase() as PodResources.QoSClass
+    if let reader = file.optionalMember("sandbox") { sandbox = try Sandbox(reader) }
+    if let field = file.optionalMember("admittedAt") { admittedAt = try field.readTime() }
+    if let field = file.optionalMember("addresses") { addresses = try field.requirePresent().strings() }
+    if let reader = file.optionalMember("resources") { resources = try PodResources(reader) }
+    if let field = file.optionalMember("oomOverride") {
+      oomOverride = try field.readEnumCase() as PodResources.QoSClass
     }
-    pidsMax = try file.optional("pidsMax")?.counter(from: 1)
-    if let reader = file.optional("failure") {
+    pidsMax = try file.optionalMember("pidsMax")?.readBoundedInteger(from: 1)
+    if let reader = file.optionalMember("failure") {
       failure = PodFailure(
         reason: try reader["reason"].string(), message: try reader["message"].string())
     }
-    if let reader = file.optional("disruption") {
+    if let reader = file.optionalMember("disruption") {
       failure?.disruption = DisruptionSettings(
-        graceSecondsMax: try reader["graceSeconds"].graceSeconds(),
+        graceSecondsMax: try reader["graceSeconds"].readGraceSeconds(),
         drains: try reader["drains"].bool())
     }
   }
@@ -129,31 +129,31 @@ extension DesiredContainerState {
   }
 
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
-    let arguments = try reader[reader["oci"].isPresent ? "command" : "arguments"].required()
+    let arguments = try reader[reader["oci"].isPresent ? "command" : "arguments"].requirePresent()
       .strings()
     guard !arguments.isEmpty else { throw .invalid(field: "arguments") }
     var environment: [EnvironmentVariable] = []
-    for element in try reader["environment"].required().list() {
+    for element in try reader["environment"].requirePresent().list() {
       environment.append(
         EnvironmentVariable(try element["name"].string(), try element["value"].string()))
     }
-    var stop: Stop?
-    if let element = reader.optional("stop") {
-      stop = Stop(
-        graceMilliseconds: try element["graceMilliseconds"].counter(),
-        generation: try element["generation"].counter(),
-        isProbeFailure: try element.optional("failure")?.bool() ?? false)
+    var stop: StopRequest?
+    if let element = reader.optionalMember("stop") {
+      stop = StopRequest(
+        graceMilliseconds: try element["graceMilliseconds"].readBoundedInteger(),
+        generation: try element["generation"].readBoundedInteger(),
+        isProbeFailure: try element.optionalMember("failure")?.bool() ?? false)
     }
     var spec = ContainerSpec(
       name: try reader["name"].string(), arguments: arguments, environment: environment,
-      workingDirectory: try reader.optional("workingFolder")?.string(),
+      workingDirectory: try reader.optionalMember("workingFolder")?.string(),
       limits: ResourceLimits(
-        cpuMillicores: try reader.optional("cpuMillicores")?.integer(),
-        memoryBytes: try reader.optional("memoryBytes")?.integer()))
-    if let oci = reader.optional("oci") { spec.oci = try OCIContainer(oci) }
+        cpuMillicores: try reader.optionalMember("cpuMillicores")?.integer(),
+        memoryBytes: try reader.optionalMember("memoryBytes")?.integer()))
+    if let oci = reader.optionalMember("oci") { spec.oci = try OCIContainer(oci) }
     self.init(
-      spec: spec, attempt: Int(try reader["attempt"].counter(from: 1)),
-      consecutiveRestarts: Int(try reader["streak"].counter()), stop: stop)
+      spec: spec, attempt: Int(try reader["attempt"].readBoundedInteger(from: 1)),
+      consecutiveRestarts: Int(try reader["streak"].readBoundedInteger()), stop: stop)
   }
 }
 
@@ -172,12 +172,12 @@ extension ObservedPodState {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
     var containers: [ObservedContainerState] = []
-    for element in try file["containers"].required().list() {
+    for element in try file["containers"].requirePresent().list() {
       containers.append(try ObservedContainerState(element))
     }
-    let firstStart = try file.optional("firstStart")?.time()
+    let firstStart = try file.optionalMember("firstStart")?.readTime()
     self.init(
-      generation: try file["generation"].counter(), firstStart: firstStart, containers: containers)
+      generation: try file["generation"].readBoundedInteger(), firstStart: firstStart, containers: containers)
   }
 }
 
@@ -204,23 +204,23 @@ extension ObservedContainerState {
 
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     let state: State
-    if let running = reader.optional("running") {
+    if let running = reader.optionalMember("running") {
       state = .running(
         RunningProcess(
-          attempt: Int(try running["attempt"].counter(from: 1)),
+          attempt: Int(try running["attempt"].readBoundedInteger(from: 1)),
           process: try ProcessIdentity(running),
-          startedAt: try running["startedAt"].time()))
-    } else if let exited = reader.optional("exited") {
+          startedAt: try running["startedAt"].readTime()))
+    } else if let exited = reader.optionalMember("exited") {
       state = .exited(try ContainerExit(exited))
     } else {
       throw .invalid(field: "running")
     }
     var previous: ContainerExit?
-    if let exit = reader.optional("previous") { previous = try ContainerExit(exit) }
+    if let exit = reader.optionalMember("previous") { previous = try ContainerExit(exit) }
     self.init(name: try reader["name"].string(), state: state, previous: previous)
-    if let field = reader.optional("runtimeID") { runtimeID = try field.string() }
-    if let part = reader.optional("resources") { resources = try ContainerResources(part) }
-    if let field = reader.optional("resizeFailure") { resizeFailure = try field.string() }
+    if let field = reader.optionalMember("runtimeID") { runtimeID = try field.string() }
+    if let part = reader.optionalMember("resources") { resources = try ContainerResources(part) }
+    if let field = reader.optionalMember("resizeFailure") { resizeFailure = try field.string() }
   }
 }
 
@@ -256,11 +256,11 @@ extension ContainerExit {
 
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
-      attempt: Int(try reader["attempt"].counter(from: 1)), code: try reader["code"].integer(),
-      signal: try reader["signal"].integer(), reason: try reader["reason"].enumCase(),
-      message: try reader["message"].string(), startedAt: try reader["startedAt"].time(),
-      finishedAt: try reader["finishedAt"].time(),
+      attempt: Int(try reader["attempt"].readBoundedInteger(from: 1)), code: try reader["code"].integer(),
+      signal: try reader["signal"].integer(), reason: try reader["reason"].readEnumCase(),
+      message: try reader["message"].string(), startedAt: try reader["startedAt"].readTime(),
+      finishedAt: try reader["finishedAt"].readTime(),
       ranMilliseconds: try reader["ranMilliseconds"].integer(in: 0...Int64.max))
-    if let part = reader.optional("consumption") { resourceUsage = try AttemptUsage(part) }
+    if let part = reader.optionalMember("consumption") { resourceUsage = try AttemptUsage(part) }
   }
 }

@@ -5,10 +5,10 @@ struct PodResizer: Sendable {
   /// The resources of the pod's cgroup. Nil if they are unknown, because the last resize failed or
   /// its supervisor was lost.
   var applied: PodResources?
-  private var inProgress: Sizes?
-  private var lastFailure: (sizes: Sizes, retry: Instant)?
+  private var inProgress: ResourceSizes?
+  private var lastFailure: (sizes: ResourceSizes, retry: Instant)?
 
-  private struct Sizes: Equatable {
+  private struct ResourceSizes: Equatable {
     let pod: PodResources
     var containers: [String: ContainerResources] = [:]
   }
@@ -16,10 +16,10 @@ struct PodResizer: Sendable {
   /// A limit below the current memory usage is rejected, but may succeed later.
   private static let retryDelay = Duration.seconds(5)
 
-  mutating func plan(
+  mutating func planResize(
     _ desiredState: DesiredPodState, _ observedState: ObservedPodState, now: Instant
-  ) -> PodSupervision.Effect? {
-    var desired = Sizes(pod: desiredState.resources)
+  ) -> PodSupervisorCore.Effect? {
+    var desired = ResourceSizes(pod: desiredState.resources)
     for container in desiredState.containers
     where observedState[container.spec.name]?.running != nil {
       desired.containers[container.spec.name] = container.spec.oci?.resources
@@ -34,7 +34,7 @@ struct PodResizer: Sendable {
     return .resize(desired.pod, containers: desired.containers)
   }
 
-  mutating func resizeFinished(
+  mutating func handleResizeResult(
     failure: String?, in observedState: inout ObservedPodState, now: Instant
   ) {
     guard let sizes = inProgress.take() else { return }

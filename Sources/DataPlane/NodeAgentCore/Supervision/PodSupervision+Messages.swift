@@ -1,7 +1,7 @@
 public import Base
 
 /// The input events and output effects of the supervisor's state machine.
-extension PodSupervision {
+extension PodSupervisorCore {
   public enum Event: CoreEvent, Hashable, Sendable {
     /// The first event, with the current boot ID and the state of each container that an earlier
     /// supervisor left.

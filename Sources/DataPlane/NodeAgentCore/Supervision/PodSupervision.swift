@@ -13,7 +13,7 @@ public import Base
 ///     not recorded          it never started: cleaned up, and spawned again
 ///     recorded and alive    adopted, and unpaused in case it is still paused
 ///     recorded and dead     cleaned up, and its exit status recorded if it is known
-public struct PodSupervision: Core, Sendable {
+public struct PodSupervisorCore: Core, Sendable {
   public private(set) var observedState: ObservedPodState
   public private(set) var desiredState: DesiredPodState?
   private var runningContainers: [String: RunningState] = [:]
@@ -23,7 +23,7 @@ public struct PodSupervision: Core, Sendable {
   private var pendingUnpause: [String] = []
   private var resizer = PodResizer()
   /// Overrides the desired state once the node shuts down.
-  private var shutdown: DesiredContainerState.Stop?
+  private var shutdown: DesiredContainerState.StopRequest?
 
   /// The part of a running container's state that is lost with its supervisor.
   private struct RunningState: Sendable {
@@ -37,15 +37,15 @@ public struct PodSupervision: Core, Sendable {
     self.observedState = observedState
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let saved = observedState
     for event in events { handle(event, at: moment, into: &effects) }
     if let desiredState, shutdown == nil {
-      if let due = resizer.plan(desiredState, observedState, now: moment.instant) {
+      if let due = resizer.planResize(desiredState, observedState, now: moment.instant) {
         effects.append(due)
       }
       // A spawned process is still paused, so the spawn need not wait for the save.
-      spawn(desiredState, into: &effects)
+      spawnDesiredContainers(desiredState, into: &effects)
     }
     // A pod's first generation is saved together with the result of its first spawn.
     let awaitsFirstSpawn = observedState.containers.isEmpty && !starting.isEmpty
@@ -64,9 +64,9 @@ public struct PodSupervision: Core, Sendable {
     }
   }
 
-  private mutating func handle(_ event: Event, at moment: Moment, into effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, at moment: ClockReading, into effects: inout [Effect]) {
     switch event {
-    case .start(let boot, let recovered): recover(recovered, boot: boot, at: moment, into: &effects)
+    case .start(let boot, let recovered): recoverContainers(recovered, boot: boot, at: moment, into: &effects)
     case .desiredStateChanged(let new):
       guard new.generation > desiredState?.generation ?? -1 else { return }
       desiredState = new
@@ -76,7 +76,7 @@ public struct PodSupervision: Core, Sendable {
       }
       cancelSpawns(into: &effects)
     case .spawned(let name, let attempt, let process, let runtimeID):
-      guard let desired = removeStarting(name, attempt: attempt) else { return }
+      guard let desired = removeStartingContainer(name, attempt: attempt) else { return }
       let running = RunningProcess(attempt: attempt, process: process, startedAt: moment.wall)
       observedState.firstStart = observedState.firstStart ?? moment.wall
       recordAttempt(desired, .running(running), runtimeID: runtimeID)
@@ -86,7 +86,7 @@ public struct PodSupervision: Core, Sendable {
       let exit = ContainerExit(
         attempt: attempt, code: 128, reason: .startError, message: message, startedAt: moment.wall,
         finishedAt: moment.wall, ranMilliseconds: 0)
-      if let desired = removeStarting(name, attempt: attempt) {
+      if let desired = removeStartingContainer(name, attempt: attempt) {
         effects.append(.cleanUp(name: name, nil))
         recordAttempt(desired, .exited(exit), runtimeID: "")
       } else if observedState[name]?.running?.attempt == attempt {
@@ -97,9 +97,9 @@ public struct PodSupervision: Core, Sendable {
       guard let running = observedState[name]?.running else { return }
       recordExit(name, makeExit(of: name, running, status, at: moment), into: &effects)
     case .resized(let failure):
-      resizer.resizeFinished(failure: failure, in: &observedState, now: moment.instant)
+      resizer.handleResizeResult(failure: failure, in: &observedState, now: moment.instant)
     case .shutdown(let grace):
-      shutdown = DesiredContainerState.Stop(
+      shutdown = DesiredContainerState.StopRequest(
         graceMilliseconds: grace, generation: observedState.generation)
       cancelSpawns(into: &effects)
     case .tick: break
@@ -108,8 +108,8 @@ public struct PodSupervision: Core, Sendable {
 
   // MARK: - Recovery
 
-  private mutating func recover(
-    _ recovered: [String: RecoveredContainer], boot: String, at moment: Moment,
+  private mutating func recoverContainers(
+    _ recovered: [String: RecoveredContainer], boot: String, at moment: ClockReading,
     into effects: inout [Effect]
   ) {
     for name in recovered.keys.sorted() where observedState[name]?.running == nil {
@@ -136,7 +136,7 @@ public struct PodSupervision: Core, Sendable {
 
   // MARK: - Starting
 
-  private mutating func spawn(_ desiredState: DesiredPodState, into effects: inout [Effect]) {
+  private mutating func spawnDesiredContainers(_ desiredState: DesiredPodState, into effects: inout [Effect]) {
     for desired in desiredState.containers where desired.stop == nil {
       let name = desired.spec.name
       guard desired.attempt > observedState[name]?.attempt ?? 0, runningContainers[name] == nil,
@@ -161,7 +161,7 @@ public struct PodSupervision: Core, Sendable {
   }
 
   /// Returns nil if the spawn was canceled before it finished.
-  private mutating func removeStarting(_ name: String, attempt: Int) -> DesiredContainerState? {
+  private mutating func removeStartingContainer(_ name: String, attempt: Int) -> DesiredContainerState? {
     let index = starting.firstIndex { $0.spec.name == name && $0.attempt == attempt }
     return index.map { starting.remove(at: $0) }
   }
@@ -207,7 +207,7 @@ public struct PodSupervision: Core, Sendable {
   }
 
   private func makeExit(
-    of name: String, _ running: RunningProcess, _ status: ProcessExitStatus?, at moment: Moment
+    of name: String, _ running: RunningProcess, _ status: ProcessExitStatus?, at moment: ClockReading
   ) -> ContainerExit {
     var makeExit = ContainerExit(
       attempt: running.attempt, code: status?.shellCode ?? 137, signal: status?.signal ?? 0,

@@ -21,26 +21,26 @@ extension StateFileReader {
   }
 
   /// Returns a member that may be omitted. A null is returned too, so that reading it fails.
-  func optional(_ name: String) -> Self? { value[name].map { _ in self[name] } }
+  func optionalMember(_ name: String) -> Self? { value[name].map { _ in self[name] } }
 
-  func required() throws(PodFileError) -> Self { try read("a value") { _ in ifPresent } }
+  func requirePresent() throws(PodFileError) -> Self { try convertValue("a value") { _ in ifPresent } }
 
   /// Reads a number that is small enough for arithmetic, even after conversion to nanoseconds.
-  func counter(from minimum: Int64 = 0) throws(PodFileError) -> Int64 {
+  func readBoundedInteger(from minimum: Int64 = 0) throws(PodFileError) -> Int64 {
     try integer(in: minimum...(1 << 41))
   }
 
-  func graceSeconds() throws(PodFileError) -> Int {
-    min(Int(try counter()), DisruptionSettings.graceSecondsLimit)
+  func readGraceSeconds() throws(PodFileError) -> Int {
+    min(Int(try readBoundedInteger()), DisruptionSettings.graceSecondsLimit)
   }
 
-  func time() throws(PodFileError) -> WallTime { WallTime(milliseconds: try integer()) }
+  func readTime() throws(PodFileError) -> WallTime { WallTime(milliseconds: try integer()) }
 
-  func accountIDs() throws(PodFileError) -> [UInt32] {
-    try required().list().map { id throws(PodFileError) in try id.integer() }
+  func readAccountIDs() throws(PodFileError) -> [UInt32] {
+    try requirePresent().list().map { id throws(PodFileError) in try id.integer() }
   }
 
-  func enumCase<Case: RawRepresentable<String>>() throws(PodFileError) -> Case {
-    try read("a known value") { $0.string.flatMap(Case.init(rawValue:)) }
+  func readEnumCase<Case: RawRepresentable<String>>() throws(PodFileError) -> Case {
+    try convertValue("a known value") { $0.string.flatMap(Case.init(rawValue:)) }
   }
 }

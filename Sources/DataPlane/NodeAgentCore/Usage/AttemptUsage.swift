@@ -14,9 +14,9 @@ public struct AttemptUsage: Hashable, Sendable {
 
   /// Returns the mean CPU usage and the peak memory. A run counts as at least one second, because
   /// the runtime's own startup would inflate the usage of a very short one.
-  func usage(overMilliseconds length: Int64) -> Usage {
+  func meanCPUAndPeakMemory(overMilliseconds length: Int64) -> ResourceUsage {
     let nanocores = Int128(cpuMicroseconds) * 1_000_000 / Int128(max(length, 1000))
-    return Usage(cpuNanocores: Int64(clamping: nanocores), memoryBytes: peakMemoryBytes)
+    return ResourceUsage(cpuNanocores: Int64(clamping: nanocores), memoryBytes: peakMemoryBytes)
   }
 
   var json: JSONValue {

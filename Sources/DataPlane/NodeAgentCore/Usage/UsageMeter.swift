@@ -60,9 +60,9 @@ public struct UsageMeter: Sendable {
 }
 
 extension UsageSample.Counters {
-  fileprivate func usage(since before: Duration, over length: Duration) -> Usage {
+  fileprivate func usage(since before: Duration, over length: Duration) -> ResourceUsage {
     let spent = Int128((cpuTime - before).nanoseconds)
-    return Usage(
+    return ResourceUsage(
       cpuNanocores: Int64(clamping: spent * 1_000_000_000 / Int128(length.nanoseconds)),
       memoryBytes: workingSetBytes)
   }

@@ -2,7 +2,7 @@ public import Base
 
 /// The kernel's counters for a node and its running containers at one moment.
 public struct UsageSample: Equatable, Sendable {
-  public var moment: Moment
+  public var moment: ClockReading
   public var node: Counters
   public var containers: [RunningContainer: Counters]
 
@@ -18,7 +18,7 @@ public struct UsageSample: Equatable, Sendable {
     }
   }
 
-  public init(at moment: Moment, node: Counters, containers: [RunningContainer: Counters]) {
+  public init(at moment: ClockReading, node: Counters, containers: [RunningContainer: Counters]) {
     self.moment = moment
     self.node = node
     self.containers = containers

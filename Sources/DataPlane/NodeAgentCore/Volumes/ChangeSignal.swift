@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// A signal that a container gets whenever its mounted ConfigMap or Secret files change.
-public struct ChangeSignal: Hashable, Sendable {
+public struct VolumeChangeSignal: Hashable, Sendable {
   public let container: String
   /// The signal name as the user wrote it, which may be invalid.
   public let signal: String
@@ -15,15 +15,15 @@ public struct ChangeSignal: Hashable, Sendable {
 
   /// The result of a signal that was due, or that can never be sent.
   public enum Outcome: Hashable, Sendable {
-    case sent(ChangeSignal)
-    case failed(ChangeSignal, cause: String)
+    case sent(VolumeChangeSignal)
+    case failed(VolumeChangeSignal, cause: String)
   }
 
   /// Parses a pod's annotation. `configurationVolumes` names the volumes that contain
   /// configuration.
   ///
   /// It never throws, because a mistake in an annotation must not stop a running pod.
-  static func all(of pod: CoreV1.Pod, configurationVolumes: Set<String>) -> [ChangeSignal] {
+  static func parseSignals(of pod: CoreV1.Pod, configurationVolumes: Set<String>) -> [VolumeChangeSignal] {
     guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
     for container in pod.spec.initContainers + pod.spec.containers {
@@ -46,12 +46,12 @@ public struct ChangeSignal: Hashable, Sendable {
     }
     if let common { signals.merge(mounted.mapValues { _ in common }) { specific, _ in specific } }
     return signals.sorted { $0.key < $1.key }.map {
-      ChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
+      VolumeChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
     }
   }
 }
 
-extension ChangeSignal.Outcome {
+extension VolumeChangeSignal.Outcome {
   var event: EventMessage {
     switch self {
     case .sent(let request):

@@ -8,7 +8,7 @@ import Objects
 ///
 /// This state is not persisted. Every operation is idempotent, so a restarted agent repeats all of
 /// them.
-struct DesiredVolumes: Sendable {
+struct DesiredVolumeOperations: Sendable {
   /// The interval at which the operation of a ready volume is repeated to check its health.
   var checkInterval: Duration?
   /// The CSI volumes that pods may mount.
@@ -55,12 +55,12 @@ struct DesiredVolumes: Sendable {
   }
 
   /// Retries the waiting operations, because a pod may have mounted or unmounted a volume.
-  mutating func podsChanged(now: Instant) {
+  mutating func retryWaitingOperations(now: Instant) {
     for name in awaitingRestart { due[name] = now }
   }
 
   /// Returns the operations that are due, and marks them as in progress.
-  mutating func startDue(now: Instant) -> [(name: String, order: DesiredVolumeState)] {
+  mutating func startDueOperations(now: Instant) -> [(name: String, order: DesiredVolumeState)] {
     due.filter { $0.value <= now && inProgress[$0.key] == nil }.keys.sorted().compactMap { name in
       due[name] = nil
       inProgress[name] = entries[name]?.revision
@@ -69,7 +69,7 @@ struct DesiredVolumes: Sendable {
   }
 
   /// Returns the revision of the finished operation, or nil if that operation is no longer desired.
-  mutating func finish(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64? {
+  mutating func finishOperation(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64? {
     guard let revision = inProgress.removeValue(forKey: name), entries[name]?.revision == revision
     else { return nil }
     awaitingRestart.remove(name)
@@ -80,16 +80,16 @@ struct DesiredVolumes: Sendable {
     case .ready:
       entries[name]?.retries = RetryState()
       if usable[name] == nil { due[name] = due[name] ?? checkInterval.map { now + $0 } }
-    case .failed(let cause): retry(name, cause, now: now)
+    case .failed(let cause): scheduleRetry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)
       // A host process may use the volume too, and no event reports when it stops.
-      retry(name, "in use", now: now)
+      scheduleRetry(name, "in use", now: now)
     }
     return revision == 0 ? nil : revision
   }
 
-  private mutating func retry(_ name: String, _ cause: String, now: Instant) {
+  private mutating func scheduleRetry(_ name: String, _ cause: String, now: Instant) {
     // A new failure, such as of the file system, must not inherit the backoff of an old one.
     if entries[name]?.retries.cause != cause { entries[name]?.retries = RetryState() }
     entries[name]?.retries.recordFailure(cause, now: now)

@@ -16,7 +16,7 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
   }
 
   /// A part of the pod whose disk usage is measured.
-  public enum Consumer: Hashable, Sendable {
+  public enum StorageConsumer: Hashable, Sendable {
     case volume(String)
     /// The files that a container has written outside of volumes, and its logs.
     case container(String)
@@ -31,17 +31,17 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
   init(_ spec: PodReader) throws(PodError) {
     for volume in try spec["volumes"].list() where volume["emptyDir"].isPresent {
       let source = volume["emptyDir"]
-      guard try (source["medium"].text() ?? "").isEmpty else { continue }
+      guard try (source["medium"].optionalText() ?? "").isEmpty else { continue }
       volumes.append(
         NamedLimit(
-          name: try volume["name"].requiredText(), limit: try Self.limit("sizeLimit", of: source)))
+          name: try volume["name"].requiredText(), limit: try Self.readLimit("sizeLimit", of: source)))
     }
     // The pod's limit is the largest sum over containers that run at the same time.
     var runningTotal = Quantity.zero
     for list in ["initContainers", "containers", "ephemeralContainers"] {
       for container in try spec[list].list() {
         let limits = container["resources"]["limits"]
-        let limit = try Self.limit("ephemeral-storage", of: limits)
+        let limit = try Self.readLimit("ephemeral-storage", of: limits)
         containers.append(NamedLimit(name: try container["name"].requiredText(), limit: limit))
         guard let limit else { continue }
         let combined = limit.adding(runningTotal) ?? Quantity(.max)
@@ -52,18 +52,18 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
   }
 
   /// A limit of zero means no limit.
-  static func limit(_ name: String, of reader: PodReader) throws(PodError) -> Quantity? {
+  static func readLimit(_ name: String, of reader: PodReader) throws(PodError) -> Quantity? {
     if Quantity(json: reader[name].value)?.isZero == true { return nil }
-    return try reader[name].quantity()
+    return try reader[name].readQuantity()
   }
 
   public var isEmpty: Bool { total == nil && volumes.allSatisfy { $0.limit == nil } }
 
   /// Returns the kubelet's message for the first exceeded limit. `usedBytes` is called once for
   /// each consumer that a limit applies to.
-  public func violation(usedBytes: (Consumer) -> Int64) -> String? {
+  public func violationMessage(usedBytes: (StorageConsumer) -> Int64) -> String? {
     var sum: Int128 = 0
-    func exceeded(_ entry: NamedLimit, _ consumer: Consumer) -> Quantity? {
+    func exceeded(_ entry: NamedLimit, _ consumer: StorageConsumer) -> Quantity? {
       let used = usedBytes(consumer)
       sum += Int128(used)
       return entry.limit.flatMap { used > $0.value ? $0 : nil }

@@ -4,35 +4,35 @@ import Objects
 
 extension PodFieldResolver {
   /// The text of a file of the downward API (core/v1 DownwardAPIVolumeFile).
-  func text(ofFile item: PodReader) throws(PodError) -> String {
+  func downwardAPIText(ofFile item: PodReader) throws(PodError) -> String {
     if item["resourceFieldRef"].isPresent {
       let resource = item["resourceFieldRef"]
       // A volume belongs to no container, so the reference must name one.
       _ = try resource["containerName"].requiredText()
-      guard let amount = try amount(resource, for: item) else {
+      guard let amount = try resolveResourceField(resource, for: item) else {
         throw .unsupported(fields: [resource.path + ".resource"])
       }
       return amount
     }
     let reference = item["fieldRef"]
     switch try reference["fieldPath"].requiredText() {
-    case "metadata.labels": return Self.lines(pod.metadata.labels)
-    case "metadata.annotations": return Self.lines(pod.metadata.annotations)
+    case "metadata.labels": return Self.formatKeyValueLines(pod.metadata.labels)
+    case "metadata.annotations": return Self.formatKeyValueLines(pod.metadata.annotations)
     case let path:
-      if let value = field(path) { return value }
-      throw reference["fieldPath"].expected("a pod metadata field, such as metadata.name")
+      if let value = downwardAPIValue(path) { return value }
+      throw reference["fieldPath"].expectationError("a pod metadata field, such as metadata.name")
     }
   }
 
   /// One `name="value"` per line, sorted, without a line break after the last.
-  private static func lines(_ map: StringMap) -> String {
+  private static func formatKeyValueLines(_ map: StringMap) -> String {
     map.json.members.sorted { $0.name < $1.name }.map { member in
-      "\(member.name)=\"\((member.value.string ?? "").unicodeScalars.map(escaped).joined())\""
+      "\(member.name)=\"\((member.value.string ?? "").unicodeScalars.map(goEscaped).joined())\""
     }.joined(separator: "\n")
   }
 
   /// Programs read these values with Go's strconv.Unquote, so the escapes are Go's.
-  private static func escaped(_ scalar: Unicode.Scalar) -> String {
+  private static func goEscaped(_ scalar: Unicode.Scalar) -> String {
     switch scalar {
     case "\"", "\\": "\\\(scalar)"
     case "\u{7}"..."\r": "\\" + ["a", "b", "t", "n", "v", "f", "r"][Int(scalar.value) - 7]

@@ -2,13 +2,13 @@ public import Base
 
 /// A request for a service account token that is bound to a pod.
 public struct PodTokenRequest: Hashable, Sendable {
-  public var pod: PodName
+  public var pod: PodIdentity
   public var account: String
   /// Empty for the API server's own audience.
   public var audience: String
   public var expirationSeconds: Int64
 
-  public init(pod: PodName, account: String, audience: String, expirationSeconds: Int64) {
+  public init(pod: PodIdentity, account: String, audience: String, expirationSeconds: Int64) {
     self.pod = pod
     self.account = account
     self.audience = audience

@@ -10,7 +10,7 @@ struct PodVolumeSet: Equatable, Sendable {
   /// The errors of volumes that only ephemeral containers mount. They must not stop the pod.
   private let unusable: [String: PodError]
   private let group: UInt32?
-  private let signals: [ChangeSignal]
+  private let signals: [VolumeChangeSignal]
   /// The unique ConfigMaps and Secrets that `contents` needs.
   private(set) var sources: [ObjectKey] = []
   /// The unique tokens that `contents` needs.
@@ -37,15 +37,15 @@ struct PodVolumeSet: Equatable, Sendable {
     var isConfiguration: Bool {
       source.projections.contains { projection in
         guard case .entries(let entries) = projection else { return false }
-        return entries.source.name != PodSources.rootCertificates
+        return entries.source.name != PodConfigSources.rootCertificates
       }
     }
 
-    init(_ reader: PodReader, of pod: CoreV1.Pod, name podName: PodName) throws(PodError) {
+    init(_ reader: PodReader, of pod: CoreV1.Pod, name podName: PodIdentity) throws(PodError) {
       name = try reader["name"].requiredText()
       // The name becomes a directory name, like a UID.
       guard Pod.isValidUID(name) else {
-        throw reader["name"].expected("an RFC 1123 label")
+        throw reader["name"].expectationError("an RFC 1123 label")
       }
       source = try PodVolumeSource(reader, of: pod, name: podName)
       let volume = CoreV1.Volume(reader)
@@ -70,7 +70,7 @@ struct PodVolumeSet: Equatable, Sendable {
   }
 
   /// The volumes that are images.
-  var images: [(volume: String, reference: String, policy: ImageRequest.Policy)] {
+  var images: [(volume: String, reference: String, policy: ImageRequest.ImagePullPolicy)] {
     volumes.compactMap { volume in
       if case .image(let reference, let policy) = volume.source {
         (volume.name, reference, policy)
@@ -91,7 +91,7 @@ struct PodVolumeSet: Equatable, Sendable {
   /// The name of each volume's PersistentVolumeClaim, by volume name.
   var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
 
-  init(_ pod: CoreV1.Pod, name: PodName) throws(PodError) {
+  init(_ pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     let spec = pod.specReader
     let readers = try spec["volumes"].list(atMost: Self.countMax)
     let names = try readers.map { reader throws(PodError) in try reader["name"].requiredText() }
@@ -112,8 +112,8 @@ struct PodVolumeSet: Equatable, Sendable {
     }
     self.volumes = volumes
     self.unusable = unusable
-    group = try spec["securityContext"]["fsGroup"].count().map { UInt32($0) }
-    signals = ChangeSignal.all(
+    group = try spec["securityContext"]["fsGroup"].nonNegativeInt().map { UInt32($0) }
+    signals = VolumeChangeSignal.parseSignals(
       of: pod, configurationVolumes: Set(volumes.filter(\.isConfiguration).map(\.name)))
     externalMounts = try Self.mountRequests(of: volumes)
     for projection in volumes.flatMap(\.source.projections) {
@@ -165,14 +165,14 @@ struct PodVolumeSet: Equatable, Sendable {
   /// Throws `.unavailable` if something is not available yet. In a refresh of volumes that are in
   /// use, such a volume is skipped instead and keeps its files, so that it cannot block a token
   /// renewal. With `mayBeEmpty`, a new projected volume is created without files instead.
-  func contents(
+  func desiredContents(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver,
     layers: [String: [String]] = [:], isRefresh: Bool = false, mayBeEmpty: Bool = false
   ) throws(PodError) -> VolumeContents {
     var projectedBytes = 0
     var fieldFiles: [String: Bytes] = [:]
-    func backing(_ volume: Volume) throws(PodError) -> VolumeContents.Backing {
+    func backing(_ volume: Volume) throws(PodError) -> VolumeContents.BackingStorage {
       switch volume.source {
       case .image(let reference, _):
         guard let layers = layers[volume.name] else {
@@ -185,10 +185,10 @@ struct PodVolumeSet: Equatable, Sendable {
       case .projected(let parts):
         var files: [ExactString: VolumeContents.File] = [:]
         for part in parts {
-          for (file, bytes) in try part.files(
+          for (file, bytes) in try part.projectedFiles(
             sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles)
           {
-            projectedBytes += bytes.count + Self.pageBytes * VolumePath.parts(file.path).count
+            projectedBytes += bytes.count + Self.pageBytes * VolumePath.components(file.path).count
             guard projectedBytes <= Self.projectedBytesMax else {
               throw .invalid(
                 field: "spec.volumes",
@@ -212,7 +212,7 @@ struct PodVolumeSet: Equatable, Sendable {
       } catch .unavailable(let reason) {
         if isRefresh { continue }
         guard mayBeEmpty, case .projected = volume.source else {
-          throw .unavailable(VolumeContents.failure(of: volume.name, reason))
+          throw .unavailable(VolumeContents.setupFailureMessage(of: volume.name, reason))
         }
         contents.volumes.append(.init(volume.name, .files([:])))
       }
@@ -221,13 +221,13 @@ struct PodVolumeSet: Equatable, Sendable {
   }
 
   /// Returns the mounts of one container of the pod. `environment` expands `subPathExpr`.
-  func mounts(
+  func volumeMounts(
     of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {
     try container["volumeMounts"].list(atMost: Self.countMax).map {
       reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
-      try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
+      try environment.countAgainstLimit(bytes: mount.subPath.utf8.count, field: reader.path)
       let volume = try volume(for: reader, isBlock: false)
       if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
       if case .image = volume.source { mount.createsSubPath = false }
@@ -236,10 +236,10 @@ struct PodVolumeSet: Equatable, Sendable {
   }
 
   /// Returns the block volumes of one container of the pod.
-  func devices(of container: PodReader) throws(PodError) -> [VolumeMount] {
+  func blockDeviceMounts(of container: PodReader) throws(PodError) -> [VolumeMount] {
     try container["volumeDevices"].list(atMost: Self.countMax).map { reader throws(PodError) in
       let volume = try volume(for: reader, isBlock: true)
-      let parts = VolumePath.parts(try reader["devicePath"].requiredText())
+      let parts = VolumePath.components(try reader["devicePath"].requiredText())
       var device = VolumeMount(volume: volume.name, target: "/" + parts.joined(separator: "/"))
       if volume.isReadOnly { device.access = .readOnly }
       return device
@@ -250,10 +250,10 @@ struct PodVolumeSet: Equatable, Sendable {
   private func volume(for entry: PodReader, isBlock: Bool) throws(PodError) -> Volume {
     let name = try entry["name"].requiredText()
     guard let volume = volumes.first(where: { $0.name == name }) else {
-      throw unusable[name] ?? entry["name"].expected("the name of a volume in the pod")
+      throw unusable[name] ?? entry["name"].expectationError("the name of a volume in the pod")
     }
     guard volume.source.isBlock != !isBlock else {
-      throw entry["name"].expected("a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
+      throw entry["name"].expectationError("a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
     }
     return volume
   }

@@ -5,23 +5,23 @@ import Objects
 
 /// The source of one volume's files (core/v1 VolumeSource).
 enum PodVolumeSource: Hashable, Sendable {
-  case fixed(VolumeContents.Backing)
-  case projected([Projection])
-  case image(reference: String, ImageRequest.Policy)
+  case fixed(VolumeContents.BackingStorage)
+  case projected([VolumeFileProjection])
+  case image(reference: String, ImageRequest.ImagePullPolicy)
   indirect case external(MountRequest)
   /// A volume that cannot be used yet, with the reason.
   case pending(String)
 
   /// `pod` is the desired pod, to which the dispatcher has added the volumes of its claims.
-  init(_ volume: PodReader, of pod: CoreV1.Pod, name: PodName) throws(PodError) {
+  init(_ volume: PodReader, of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     // Kubernetes treats a volume without a source as an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
     let (source, volumeName) = (volume[kind], try volume["name"].requiredText())
     switch kind {
-    case "emptyDir": self = .fixed(try Self.emptyDir(source, of: pod))
+    case "emptyDir": self = .fixed(try Self.parseEmptyDir(source, of: pod))
     case "hostPath": self = .fixed(.host(try HostPath(source)))
     case "image":
-      let policy = try source["pullPolicy"].text().flatMap(ImageRequest.Policy.init)
+      let policy = try source["pullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init)
       self = .image(reference: try source["reference"].requiredText(), policy ?? .ifNotPresent)
     case "nfs", "csi":
       try self.init(external: volume, volume: volumeName, persistent: nil, pod, name)
@@ -31,16 +31,16 @@ enum PodVolumeSource: Hashable, Sendable {
     case "ephemeral":
       try self.init(claim: "\(name.name)-\(volumeName)", source, volume: volumeName, pod, name)
     case "configMap", "secret", "downwardAPI", "projected":
-      self = .projected(try Projection.all(of: source, kind: kind, spec: pod.specReader, pod: name))
+      self = .projected(try VolumeFileProjection.parseProjections(of: source, kind: kind, spec: pod.specReader, pod: name))
     default: throw .unsupported(fields: [source.path])
     }
   }
 
-  private static func emptyDir(
+  private static func parseEmptyDir(
     _ source: PodReader, of pod: CoreV1.Pod
-  ) throws(PodError) -> VolumeContents.Backing {
-    let sizeLimit = try EphemeralStorageLimits.limit("sizeLimit", of: source)?.value
-    switch try source["medium"].text() ?? "" {
+  ) throws(PodError) -> VolumeContents.BackingStorage {
+    let sizeLimit = try EphemeralStorageLimits.readLimit("sizeLimit", of: source)?.value
+    switch try source["medium"].optionalText() ?? "" {
     case "": return .disk
     case "Memory":
       // Its files count toward the pod's memory, so its size must not exceed that limit.
@@ -55,7 +55,7 @@ enum PodVolumeSource: Hashable, Sendable {
 
   private init(
     external spec: PodReader, volume: String, persistent: String?, _ pod: CoreV1.Pod,
-    _ name: PodName
+    _ name: PodIdentity
   ) throws(PodError) {
     do throws(PodError) {
       self = .external(
@@ -66,19 +66,19 @@ enum PodVolumeSource: Hashable, Sendable {
   }
 
   private init(
-    claim claimName: String, _ source: PodReader, volume: String, _ pod: CoreV1.Pod, _ name: PodName
+    claim claimName: String, _ source: PodReader, volume: String, _ pod: CoreV1.Pod, _ name: PodIdentity
   ) throws(PodError) {
     let claim = PodReader(pod.json["claims"]?[claimName], path: "claims.\(claimName)")
-    guard let persistent = try claim["volume"].text() else {
+    guard let persistent = try claim["volume"].optionalText() else {
       self = .pending(
-        try claim["problem"].text() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
+        try claim["problem"].optionalText() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
       return
     }
     let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(persistent): spec")
     let known: Set<String> =
       spec["hostPath"].isPresent
       ? ["hostPath"] : ["csi", "local", "nfs", "mountOptions", "volumeMode"]
-    let others = spec.fields(excluding: known)
+    let others = spec.unknownFieldPaths(excluding: known)
     guard others.isEmpty else { throw .unsupported(fields: others) }
     if spec["hostPath"].isPresent {
       self = .fixed(.host(try HostPath(spec["hostPath"])))
@@ -90,7 +90,7 @@ enum PodVolumeSource: Hashable, Sendable {
     }
   }
 
-  var projections: [Projection] {
+  var projections: [VolumeFileProjection] {
     if case .projected(let projections) = self { projections } else { [] }
   }
 
@@ -109,9 +109,9 @@ extension HostPath {
   fileprivate init(_ source: PodReader) throws(PodError) {
     let path = try source["path"].requiredText()
     guard VolumePath.isAbsolute(path) else {
-      throw source["path"].expected("an absolute path")
+      throw source["path"].expectationError("an absolute path")
     }
-    self.init(path, try source["type"].enumCase() ?? .unchecked)
+    self.init(path, try source["type"].readEnumCase() ?? .unchecked)
   }
 
   /// Reads the spec of a `local` PersistentVolume.
@@ -120,12 +120,12 @@ extension HostPath {
     isBlockVolume = CoreV1.PersistentVolumeSpec(spec).volumeMode == "Block"
     kind = isBlockVolume ? .blockDevice : .directory
     guard !isBlockVolume else { return }
-    fileSystem = FileSystem(
-      type: try spec["local"]["fsType"].text() ?? "", options: try spec["mountOptions"].texts(),
+    fileSystem = LocalMountSettings(
+      type: try spec["local"]["fsType"].optionalText() ?? "", options: try spec["mountOptions"].textList(),
       isReadOnly: isReadOnly)
     if !isReadOnly {
       let context = pod.specReader["securityContext"]
-      groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
+      groupChange = try context["fsGroupChangePolicy"].readEnumCase() ?? .always
     }
   }
 }

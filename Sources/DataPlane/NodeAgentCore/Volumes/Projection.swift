@@ -4,8 +4,8 @@ import Objects
 
 /// A source of files that the node writes to a volume (core/v1 VolumeProjection). A `configMap`,
 /// `secret` or `downwardAPI` volume is a projected volume with a single source.
-enum Projection: Hashable, Sendable {
-  case entries(Entries)
+enum VolumeFileProjection: Hashable, Sendable {
+  case entries(SourceEntries)
   /// A field or resource of the pod. `item` is the DownwardAPIVolumeFile at the path `field`.
   case downward(FileInfo, item: JSONValue, field: String)
   case token(FileInfo, PodTokenRequest)
@@ -18,32 +18,32 @@ enum Projection: Hashable, Sendable {
   }
 
   /// The entries of a ConfigMap or a Secret.
-  struct Entries: Hashable, Sendable {
+  struct SourceEntries: Hashable, Sendable {
     let source: ObjectKey
     let isOptional: Bool
     /// If empty, every entry becomes a file that is named after its key, with `mode`.
-    let items: [Item]
+    let items: [KeyToFileMapping]
     let mode: UInt32
   }
 
-  struct Item: Hashable, Sendable {
+  struct KeyToFileMapping: Hashable, Sendable {
     let key: String
     let fileInfo: FileInfo
   }
 
   /// Returns the files. Throws `.unavailable` if something is not available yet. `cache` holds
   /// rendered files by field path.
-  func files(
+  func projectedFiles(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver,
     cache: inout [String: Bytes]
   ) throws(PodError) -> [(FileInfo, Bytes)] {
     switch self {
-    case .entries(let entries): return try entries.files(sources[entries.source])
+    case .entries(let entries): return try entries.projectedFiles(sources[entries.source])
     case .downward(let fileInfo, let item, let field):
       let path = CoreV1.DownwardAPIVolumeFile(value: item).fieldRef?.fieldPath
       if let path, let bytes = cache[path] { return [(fileInfo, bytes)] }
-      let bytes = Bytes(try fields.text(ofFile: PodReader(item, path: field)))
+      let bytes = Bytes(try fields.downwardAPIText(ofFile: PodReader(item, path: field)))
       if let path { cache[path] = bytes }
       return [(fileInfo, bytes)]
     case .token(let fileInfo, let request):
@@ -56,11 +56,11 @@ enum Projection: Hashable, Sendable {
   }
 }
 
-extension Projection.Entries {
+extension VolumeFileProjection.SourceEntries {
   /// `values` is nil if the object does not exist.
-  fileprivate func files(
+  fileprivate func projectedFiles(
     _ values: [String: Bytes]?
-  ) throws(PodError) -> [(Projection.FileInfo, Bytes)] {
+  ) throws(PodError) -> [(VolumeFileProjection.FileInfo, Bytes)] {
     let isSecret = source.kind == .secret
     guard let values else {
       if isOptional { return [] }
@@ -68,7 +68,7 @@ extension Projection.Entries {
     }
     guard !items.isEmpty else {
       return values.sorted { $0.key < $1.key }.compactMap { key, bytes in
-        VolumePath.projected(key).map { (Projection.FileInfo(path: $0, mode: mode), bytes) }
+        VolumePath.normalizedProjectedPath(key).map { (VolumeFileProjection.FileInfo(path: $0, mode: mode), bytes) }
       }
     }
     if !isOptional, let missing = items.first(where: { values[$0.key] == nil }) {

@@ -1,5 +1,5 @@
 /// Decides whether the space of a volume can be reserved on the node's disk.
-public struct SpaceReservation: Sendable {
+public struct VolumeSpaceCheck: Sendable {
   private let availableBytes: Int64
   private let totalBytes: Int64
 

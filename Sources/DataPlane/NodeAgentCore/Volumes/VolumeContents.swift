@@ -6,19 +6,19 @@ public struct VolumeContents: Hashable, Sendable {
   /// The pod's `fsGroup`, which owns the files of its volumes.
   public var group: UInt32?
   /// The signals to send after files change.
-  public var signals: [ChangeSignal] = []
+  public var signals: [VolumeChangeSignal] = []
 
   public struct Volume: Hashable, Sendable {
     public var name: String
-    public var backing: Backing
+    public var backing: BackingStorage
 
-    public init(_ name: String, _ backing: Backing) {
+    public init(_ name: String, _ backing: BackingStorage) {
       self.name = name
       self.backing = backing
     }
   }
 
-  public enum Backing: Hashable, Sendable {
+  public enum BackingStorage: Hashable, Sendable {
     /// An initially empty directory on the node's disk.
     case disk
     /// An initially empty directory in memory.
@@ -52,7 +52,7 @@ public struct VolumeContents: Hashable, Sendable {
   }
 
   /// Returns the kubelet's message for a volume that cannot be set up.
-  public static func failure(of volume: String, _ reason: String) -> String {
+  public static func setupFailureMessage(of volume: String, _ reason: String) -> String {
     "MountVolume.SetUp failed for volume \"\(volume)\" : \(reason)"
   }
 }
@@ -62,14 +62,14 @@ public struct HostPath: Hashable, Sendable {
   public var path: String
   public var kind: Kind
   /// Nil if the files keep their group regardless of `fsGroup`.
-  public var groupChange: GroupChange?
+  public var groupChange: GroupChangePolicy?
   /// The mount settings of a `local` PersistentVolume in the mode `Filesystem`.
-  public var fileSystem: FileSystem?
+  public var fileSystem: LocalMountSettings?
   /// Whether it is a PersistentVolume in the mode `Block`.
   var isBlockVolume = false
 
   /// The mount settings of a `local` PersistentVolume, whose path is a directory or a block device.
-  public struct FileSystem: Hashable, Sendable {
+  public struct LocalMountSettings: Hashable, Sendable {
     /// Empty for the default.
     public let type: String
     public let options: [String]
@@ -89,12 +89,12 @@ public struct HostPath: Hashable, Sendable {
   }
 
   /// When the group of a volume's files is changed to `fsGroup` (core/v1 PodFSGroupChangePolicy).
-  public enum GroupChange: String, Sendable {
+  public enum GroupChangePolicy: String, Sendable {
     case always = "Always"
     case onRootMismatch = "OnRootMismatch"
   }
 
-  public init(_ path: String, _ kind: Kind, groupChange: GroupChange? = nil) {
+  public init(_ path: String, _ kind: Kind, groupChange: GroupChangePolicy? = nil) {
     self.path = path
     self.kind = kind
     self.groupChange = groupChange

@@ -4,7 +4,7 @@ import Objects
 
 extension VolumeMount {
   /// core/v1 RecursiveReadOnlyMode.
-  private enum Recursion: String {
+  private enum RecursiveReadOnlyMode: String {
     case disabled = "Disabled"
     case ifPossible = "IfPossible"
     case enabled = "Enabled"
@@ -12,11 +12,11 @@ extension VolumeMount {
 
   init(_ reader: PodReader, environment: VariableExpansion) throws(PodError) {
     let target =
-      "/" + VolumePath.parts(try reader["mountPath"].requiredText()).joined(separator: "/")
+      "/" + VolumePath.components(try reader["mountPath"].requiredText()).joined(separator: "/")
     self.init(volume: try reader["name"].requiredText(), target: target)
     subPath = try Self.subPath(of: reader, environment: environment)
-    propagation = try reader["mountPropagation"].enumCase() ?? .isolated
-    let recursion: Recursion = try reader["recursiveReadOnly"].enumCase() ?? .disabled
+    propagation = try reader["mountPropagation"].readEnumCase() ?? .isolated
+    let recursion: RecursiveReadOnlyMode = try reader["recursiveReadOnly"].readEnumCase() ?? .disabled
     if CoreV1.VolumeMount(reader).readOnly {
       access = recursion == .disabled ? .readOnly : .recursivelyReadOnly
     }
@@ -25,8 +25,8 @@ extension VolumeMount {
   private static func subPath(
     of reader: PodReader, environment: VariableExpansion
   ) throws(PodError) -> String {
-    var (field, path) = ("subPath", try reader["subPath"].text() ?? "")
-    if let expression = try reader["subPathExpr"].text(), !expression.isEmpty {
+    var (field, path) = ("subPath", try reader["subPath"].optionalText() ?? "")
+    if let expression = try reader["subPathExpr"].optionalText(), !expression.isEmpty {
       // An empty variable would give the container the parent of the intended directory.
       var missing: Set<String> = []
       field = "subPathExpr"
@@ -38,10 +38,10 @@ extension VolumeMount {
       }
     }
     guard path.utf8.count <= VolumePath.bytesMax else {
-      throw reader[field].expected("at most \(VolumePath.bytesMax) bytes")
+      throw reader[field].expectationError("at most \(VolumePath.bytesMax) bytes")
     }
-    guard let inner = VolumePath.relative(path) else {
-      throw reader[field].expected("a relative path without '..'")
+    guard let inner = VolumePath.normalizedRelativePath(path) else {
+      throw reader[field].expectationError("a relative path without '..'")
     }
     return inner
   }

@@ -7,7 +7,7 @@ public struct VolumeMount: Hashable, Sendable {
   public var createsSubPath = true
   /// The absolute path in the container.
   public var target: String
-  public var access = BindMount.Access.writable
+  public var access = BindMount.MountAccess.writable
   public var propagation = BindMount.Propagation.isolated
 
   public init(volume: String, target: String) {
@@ -20,10 +20,10 @@ public struct VolumeMount: Hashable, Sendable {
 public struct BindMount: Hashable, Sendable {
   public var source: String
   public var target: String
-  public var access: Access
+  public var access: MountAccess
   public var propagation = Propagation.isolated
 
-  public enum Access: String, Sendable {
+  public enum MountAccess: String, Sendable {
     case writable
     /// Mounts below it stay writable.
     case readOnly
@@ -37,7 +37,7 @@ public struct BindMount: Hashable, Sendable {
     case bidirectional = "Bidirectional"
   }
 
-  public init(source: String, target: String, access: Access = .writable) {
+  public init(source: String, target: String, access: MountAccess = .writable) {
     self.source = source
     self.target = target
     self.access = access

@@ -4,7 +4,7 @@ public enum VolumePath {
   static let bytesMax = 4095
 
   /// Returns the path components, without empty ones and `.`.
-  public static func parts(_ path: String) -> [String] {
+  public static func components(_ path: String) -> [String] {
     // Split by bytes, like the kernel. A slash that is followed by a combining mark is not a
     // separate character.
     path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
@@ -14,14 +14,14 @@ public enum VolumePath {
   static func isAbsolute(_ path: String) -> Bool { path.utf8.first == UInt8(ascii: "/") }
 
   /// Returns the normalized path, or nil if it would escape its volume.
-  static func relative(_ path: String) -> String? {
-    let parts = parts(path)
+  static func normalizedRelativePath(_ path: String) -> String? {
+    let parts = components(path)
     let escapes = isAbsolute(path) || parts.contains("..") || path.utf8.contains(0)
     return escapes ? nil : parts.joined(separator: "/")
   }
 
   /// Like `relative`, but for a file that the node writes. Names that start with `..` are reserved.
-  static func projected(_ path: String) -> String? {
-    relative(path).flatMap { $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0 }
+  static func normalizedProjectedPath(_ path: String) -> String? {
+    normalizedRelativePath(path).flatMap { $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0 }
   }
 }

@@ -13,7 +13,7 @@ public final class BGPSpeaker {
   private let loop: EventLoop
   /// Requests to BIRD block, so they run on another thread.
   private let worker: WorkerPool
-  private var bird: BIRD
+  private var bird: BIRDProcess
   private var routes: AdvertisedRoutes
   /// Nil until the kernel has the first Service rules.
   private var desired: BIRDConfiguration?
@@ -30,24 +30,24 @@ public final class BGPSpeaker {
     // With WireGuard, nodes drop unencrypted packets for pod IPs.
     routes = AdvertisedRoutes(
       node: proxy.node, networks: proxy.networks, includesPods: proxy.overlay != .wireguard)
-    bird = try BIRD()
+    bird = try BIRDProcess()
     worker = try WorkerPool(threads: 1)
   }
 
-  public static var isInstalled: Bool { BIRD.daemon.executable != nil }
+  public static var isInstalled: Bool { BIRDProcess.daemon.executable != nil }
 
   /// Stops the BIRD process of this thread's network namespace, and removes its files.
-  public static func remove() throws { try BIRD().remove() }
+  public static func stopAndRemoveFiles() throws { try BIRDProcess().killAndRemoveFiles() }
 
-  func apply(_ batch: NetworkBatch) { routes.apply(batch) }
+  func apply(_ batch: NetworkChangeBatch) { routes.apply(batch) }
 
   /// Advertises the current routes. Call this after the kernel has the rules for them.
-  func advertise() {
+  func advertiseRoutes() {
     let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
     guard next != desired else { return }
     if desired == nil { scheduleCheck() }
     desired = next
-    synchronize()
+    synchronizeBIRD()
   }
 
   /// BIRD keeps running, and the next proxy reuses it.
@@ -55,24 +55,24 @@ public final class BGPSpeaker {
 
   private func scheduleCheck() {
     _ = loop.schedule(after: Self.checkInterval) { [weak self] in
-      self?.synchronize()
+      self?.synchronizeBIRD()
       self?.scheduleCheck()
     }
   }
 
-  private func synchronize() {
+  private func synchronizeBIRD() {
     guard !isBusy, !isClosed, let configuration = desired else { return }
     isBusy = true
     loop.offload(to: worker) { [bird] in
       var next = bird
       let sessions = next.synchronize(configuration)
       return (next, sessions)
-    } completion: { [weak self] (next: BIRD, sessions: BGPSessions) in
+    } completion: { [weak self] (next: BIRDProcess, sessions: BGPSessions) in
       guard let self else { return }
       let hasChanged = sessions.establishedFamilies != self.sessions.establishedFamilies
       (self.bird, self.sessions, self.isBusy) = (next, sessions, false)
       if hasChanged { self.onFamiliesChange(sessions.establishedFamilies) }
-      if self.desired != configuration { self.synchronize() }
+      if self.desired != configuration { self.synchronizeBIRD() }
     }
   }
 }

@@ -4,7 +4,7 @@ import NodeNetworkCore
 
 /// The BIRD process of one network namespace. It is a daemon, so BGP sessions stay up while the
 /// proxy restarts. Every method blocks.
-struct BIRD: Sendable {
+struct BIRDProcess: Sendable {
   private let directory: String
   /// The configuration that the running process is known to have.
   private var applied: BIRDConfiguration?
@@ -28,16 +28,16 @@ struct BIRD: Sendable {
   /// Starts or reconfigures the process if necessary. Returns the state of its sessions.
   mutating func synchronize(_ configuration: BIRDConfiguration) -> BGPSessions {
     do {
-      if case .failure = Result(catching: { try request("show status") }) {
-        try remove()
+      if case .failure = Result(catching: { try sendCommand("show status") }) {
+        try killAndRemoveFiles()
         try write(configuration)
         try start()
       } else if configuration != applied {
         try write(configuration)
-        _ = try request("configure")
+        _ = try sendCommand("configure")
       }
       applied = configuration
-      return configuration.sessions(inProtocols: try request("show protocols"))
+      return configuration.parseSessions(inProtocols: try sendCommand("show protocols"))
     } catch {
       applied = nil
       return BGPSessions(problems: [
@@ -47,7 +47,7 @@ struct BIRD: Sendable {
   }
 
   /// Kills the process, which closes its sessions, and removes its files.
-  func remove() throws {
+  func killAndRemoveFiles() throws {
     guard Files.exists(directory) else { return }
     try ExternalDaemon.send(.kill, to: Self.daemon.processes(startedWith: arguments))
     try Files.removeTree(directory)
@@ -69,14 +69,14 @@ struct BIRD: Sendable {
     try Files.setOwner(socket, user: 0, group: 0)
   }
 
-  private func request(_ command: String) throws -> String {
+  private func sendCommand(_ command: String) throws -> String {
     let connection = try Socket.connect(toPath: socket)
     var response = ""
     // The first response is a greeting.
     for isGreeting in [true, false] {
       if !isGreeting { try connection.descriptor.write(Bytes(command + "\n")) }
       response = ""
-      while try !Self.isComplete(response) {
+      while try !Self.isResponseComplete(response) {
         try ExternalDaemon.awaitReadable(connection.rawValue)
         let part = try connection.descriptor.read(16 << 10)
         guard !part.isEmpty else { throw Errno.connectionReset }
@@ -88,7 +88,7 @@ struct BIRD: Sendable {
 
   /// A response ends with a line that has a four-digit code and a space. Codes from 8000 are
   /// errors.
-  private static func isComplete(_ response: String) throws -> Bool {
+  private static func isResponseComplete(_ response: String) throws -> Bool {
     guard response.utf8.last == UInt8(ascii: "\n"),
       let line = response.split(byte: "\n").last(where: { !$0.isEmpty }),
       let code = UInt16(line.prefix(4)), line.dropFirst(4).first == " "

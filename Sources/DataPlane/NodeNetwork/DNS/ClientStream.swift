@@ -6,12 +6,12 @@ import Linux
 /// A DNS client's TCP connection. It may carry many concurrent queries, and each gets its response
 /// as soon as possible (RFC 7766 §6.2.1.1). Reading pauses while the client does not read its
 /// responses.
-final class ClientStream: TCPConnectionDelegate {
+final class DNSClientConnection: TCPConnectionDelegate {
   private let loop: EventLoop
   private let receive: (Bytes) -> Void
   private let onClose: () -> Void
   private var connection: TCPConnection?
-  private var frames = DNSFrames()
+  private var frames = DNSStreamFramer()
   private var pendingCount = 0
   private var hasPeerClosed = false
   private var idleTimer: LoopTimer?
@@ -33,7 +33,7 @@ final class ClientStream: TCPConnectionDelegate {
   }
 
   func send(_ response: Bytes) {
-    connection?.write(DNSFrames.frame(response))
+    connection?.write(DNSStreamFramer.frame(response))
     restartIdleTimer()
     // Continue in the next loop iteration, so that many pipelined queries do not starve other
     // clients.
@@ -48,7 +48,7 @@ final class ClientStream: TCPConnectionDelegate {
   private func processQueries() {
     guard let connection, connection.isOpen else { return }
     while pendingCount < Self.pendingMax, !connection.isCongested {
-      guard let query = frames.next() else {
+      guard let query = frames.nextMessage() else {
         let isDone = hasPeerClosed && pendingCount == 0
         return isDone ? connection.close() : connection.resumeReading()
       }

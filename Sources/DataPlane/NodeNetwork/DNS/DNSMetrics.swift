@@ -32,16 +32,16 @@ final class DNSMetrics {
     services = registry.gauge("keelson_dns_services", help: "Number of Services in the DNS index.")
   }
 
-  func count(_ response: DNSMessage, to client: NameClient, after elapsed: Duration) {
+  func countResponse(_ response: DNSMessage, to client: DNSClient, after elapsed: Duration) {
     let type = response.question.flatMap { Self.typeNames[$0.type] } ?? "other"
-    count(.request(type: type, isTCP: client.connection != nil))
-    count(.response(response.answer.code))
+    incrementCounter(.request(type: type, isTCP: client.connection != nil))
+    incrementCounter(.response(response.answer.code))
     duration.observe(elapsed)
   }
 
-  func count(_ series: Series) {
+  func incrementCounter(_ series: Series) {
     if let counter = counters[series] { return counter.increment() }
-    counters[series] = register(series)
+    counters[series] = registerCounter(series)
     counters[series]?.increment()
   }
 
@@ -51,7 +51,7 @@ final class DNSMetrics {
     return registry.render()
   }
 
-  private func register(_ series: Series) -> Counter {
+  private func registerCounter(_ series: Series) -> Counter {
     switch series {
     case .request(let type, let isTCP):
       registry.counter(

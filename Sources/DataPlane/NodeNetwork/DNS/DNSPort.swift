@@ -4,14 +4,14 @@ import Linux
 import NodeNetworkCore
 
 /// The UDP socket and the TCP listener on which the DNS server receives queries.
-final class DNSPort {
+final class DNSListener {
   private let loop: EventLoop
   private let serves: (IPAddress) -> Bool
-  private let namespaces: ClientNamespaces
-  private let receive: (Bytes, NameClient) -> Void
+  private let namespaces: ClientNamespaceCache
+  private let receive: (Bytes, DNSClient) -> Void
   private var datagrams: UDPPort?
   private var listener: TCPListener?
-  private var streams: [UInt64: (client: NameClient, stream: ClientStream)] = [:]
+  private var streams: [UInt64: (client: DNSClient, stream: DNSClientConnection)] = [:]
   private var acceptedCount: UInt64 = 0
 
   private static let streamsMax = 1000
@@ -26,8 +26,8 @@ final class DNSPort {
   /// needed, because Linux delivers datagrams to the socket that was bound last.
   init(
     on endpoint: IPEndpoint, inheriting inherited: consuming Socket?, loop: EventLoop,
-    namespaces: ClientNamespaces, serves: @escaping (IPAddress) -> Bool,
-    receive: @escaping (Bytes, NameClient) -> Void
+    namespaces: ClientNamespaceCache, serves: @escaping (IPAddress) -> Bool,
+    receive: @escaping (Bytes, DNSClient) -> Void
   ) throws(Errno) {
     (self.loop, self.namespaces) = (loop, namespaces)
     self.serves = serves
@@ -48,7 +48,7 @@ final class DNSPort {
     }
     datagrams = try UDPPort(socket, loop: loop) { result in
       guard case .success(let (bytes, peer)) = result else { return }
-      receive(bytes, namespaces.client(peer.endpoint, at: loop.now))
+      receive(bytes, namespaces.identifyClient(peer.endpoint, at: loop.now))
     }
   }
 
@@ -58,7 +58,7 @@ final class DNSPort {
 
   func stopAccepting() { listener.take()?.close() }
 
-  func send(_ response: Bytes, to client: NameClient) throws(Errno) {
+  func send(_ response: Bytes, to client: DNSClient) throws(Errno) {
     if let number = client.connection {
       streams[number]?.stream.send(response)
     } else {
@@ -72,7 +72,7 @@ final class DNSPort {
     for (_, stream) in streams.values { stream.abort() }
   }
 
-  private func hasCapacity(for client: NameClient) -> Bool {
+  private func hasCapacity(for client: DNSClient) -> Bool {
     let others = streams.values.lazy.map(\.client)
     guard
       others.count(where: { $0.endpoint.address == client.endpoint.address })
@@ -85,13 +85,13 @@ final class DNSPort {
 
   private func accept(_ socket: consuming Socket, from peer: SocketAddress) {
     let sender = peer.endpoint
-    let client = namespaces.client(sender, at: loop.now)
+    let client = namespaces.identifyClient(sender, at: loop.now)
     guard serves(sender.address), hasCapacity(for: client) else { return }
     acceptedCount += 1
     let number = acceptedCount
     do {
-      let stream = try ClientStream(socket, peer: peer, loop: loop) { [self] query in
-        receive(query, namespaces.client(sender, connection: number, at: loop.now))
+      let stream = try DNSClientConnection(socket, peer: peer, loop: loop) { [self] query in
+        receive(query, namespaces.identifyClient(sender, connection: number, at: loop.now))
       } onClose: { [self] in
         streams[number] = nil
       }

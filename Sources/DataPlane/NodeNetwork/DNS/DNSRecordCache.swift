@@ -12,10 +12,10 @@ final class DNSRecordCache {
   private let worker: WorkerPool
   private let logger: Logger
   private let currentIndex: () -> NetworkIndex
-  private var phase = Phase.saved
+  private var phase = CacheWriteState.saved
   private var isOutdated = false
 
-  private enum Phase {
+  private enum CacheWriteState {
     case saved, writing
     case throttled(LoopTimer)
   }
@@ -35,12 +35,12 @@ final class DNSRecordCache {
   }
 
   /// Returns the cached records, or nil if the cache is missing or invalid.
-  func read() -> NetworkIndex? {
+  func readRecords() -> NetworkIndex? {
     do {
       if let index = NetworkIndex(decoding: try Files.read(path)) { return index }
       logger.warn("ignoring the corrupt disk cache of DNS records", ["path": path])
     } catch {
-      if error != .notFound { warn("failed to read the disk cache of DNS records", error) }
+      if error != .notFound { logWarning("failed to read the disk cache of DNS records", error) }
     }
     return nil
   }
@@ -74,14 +74,14 @@ final class DNSRecordCache {
       }
     } completion: { [self] outcome in
       if case .failure(let error) = outcome {
-        warn("failed to write the disk cache of DNS records", error)
+        logWarning("failed to write the disk cache of DNS records", error)
         isOutdated = true
       }
       phase = .throttled(loop.schedule(after: Self.writeInterval, writeIfOutdated))
     }
   }
 
-  private func warn(_ text: String, _ error: Errno) {
+  private func logWarning(_ text: String, _ error: Errno) {
     logger.warn(text, ["path": path, "error": "\(error)"])
   }
 }

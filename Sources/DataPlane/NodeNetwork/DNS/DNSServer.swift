@@ -13,7 +13,7 @@ public final class DNSServer {
   private let network: UpstreamNetwork
   private let metrics = DNSMetrics()
   private var core: NameServer
-  private var port: DNSPort?
+  private var port: DNSListener?
   private var diskCache: DNSRecordCache?
   private var upstreams: [SocketAddress]?
   private var upstreamTimer: RepeatingTimer?
@@ -38,11 +38,11 @@ public final class DNSServer {
     let zone = ClusterZone(
       domain: settings.domain, serverAddress: settings.address.address,
       ranges: settings.clusterRanges)
-    core = NameServer(zone: zone, clientRanges: settings.clientRanges, seed: Machine.randomWord())
+    core = NameServer(zone: zone, clientRanges: settings.clientRanges, seed: Machine.randomUInt64())
     diskCache = settings.directory.map {
       DNSRecordCache(in: $0, loop: loop, worker: worker, logger: logger) { self.core.zone.index }
     }
-    if let index = diskCache?.read() {
+    if let index = diskCache?.readRecords() {
       core.zone.index = index
       logger.info("loaded DNS records from the disk cache", ["services": index.serviceCount])
     }
@@ -56,9 +56,9 @@ public final class DNSServer {
   /// Starts serving. `inherited` is the TCP listener of a server that this one replaces.
   public func listen(inheriting inherited: consuming Socket?) throws(DNSStartError) {
     do {
-      port = try DNSPort(
+      port = try DNSListener(
         on: settings.address, inheriting: inherited, loop: loop,
-        namespaces: ClientNamespaces(read: settings.namespace), serves: { self.core.serves($0) },
+        namespaces: ClientNamespaceCache(read: settings.namespace), serves: { self.core.serves($0) },
         receive: { self.handle(.received($0, from: $1)) })
     } catch {
       throw .listening(settings.address, error)
@@ -125,23 +125,23 @@ public final class DNSServer {
       case .readResolver(let request):
         let resolver = settings.readResolver(ofPodAt: request.client.endpoint.address)
         handle(.resolverRead(request, resolver ?? ResolverConfiguration()))
-      case .forward(let attempt): forward(attempt)
-      case .reportExcess(let address): reportExcess(of: address)
-      case .count(let occurrence): metrics.count(.event(occurrence))
+      case .forward(let attempt): forwardQuery(attempt)
+      case .reportExcess(let address): reportBudgetExceeded(of: address)
+      case .count(let occurrence): metrics.incrementCounter(.event(occurrence))
       case .log(let note):
         logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
       }
     }
   }
 
-  private func reportExcess(of address: IPAddress) {
+  private func reportBudgetExceeded(of address: IPAddress) {
     logger.warn("a namespace has exceeded its budget of queries", ["client": address])
     do { try settings.reportExcess(address) } catch {
       logger.warn("failed to report the excess to the node agent", ["error": error])
     }
   }
 
-  private func send(_ response: Bytes, to client: NameClient) {
+  private func send(_ response: Bytes, to client: DNSClient) {
     do {
       try port?.send(response, to: client)
     } catch {
@@ -149,23 +149,23 @@ public final class DNSServer {
     }
   }
 
-  private func recordResponse(_ response: DNSMessage, to client: NameClient) {
-    metrics.count(response, to: client, after: Machine.now() - client.receivedAt)
+  private func recordResponse(_ response: DNSMessage, to client: DNSClient) {
+    metrics.countResponse(response, to: client, after: Machine.now() - client.receivedAt)
     guard let question = response.question else { return }
     logger.debug(
       "\(response.answer.code)",
       ["client": client.endpoint, "name": question.name, "type": question.type.number])
   }
 
-  private func forward(_ attempt: UpstreamAttempt) {
+  private func forwardQuery(_ attempt: UpstreamAttempt) {
     let servers = (upstreams ?? []) + settings.stubDomains.values.joined()
     guard let server = servers.first(where: { $0.description == attempt.upstream }) else {
       return handle(
         .attemptEnded(attempt, .failed(reason: "the server was removed from the upstream list")))
     }
-    metrics.count(.forwarded(upstream: attempt.upstream))
+    metrics.incrementCounter(.forwarded(upstream: attempt.upstream))
     UpstreamExchange(attempt, with: server, from: network, loop: loop).start { [self] outcome in
-      if case .failed = outcome { metrics.count(.forwardFailed(upstream: attempt.upstream)) }
+      if case .failed = outcome { metrics.incrementCounter(.forwardFailed(upstream: attempt.upstream)) }
       handle(.attemptEnded(attempt, outcome))
     }
   }

@@ -13,7 +13,7 @@ extension DNSSettings {
       switch upstreams {
       case .fixed(let addresses): addresses
       case .resolvConf(let path):
-        (Self.resolver(at: path)?.servers ?? []).compactMap { SocketHost($0) }
+        (Self.readResolverConfiguration(at: path)?.servers ?? []).compactMap { SocketHost($0) }
           .map { SocketAddress($0, port: 53) }
       }
     return all.filter { $0 != SocketAddress(address) }
@@ -21,11 +21,11 @@ extension DNSSettings {
 
   /// Reads a pod's resolv.conf. The result is not cached, because pod IPs are reused.
   func readResolver(ofPodAt address: IPAddress) -> ResolverConfiguration? {
-    resolverDirectories.compactMap { Self.resolver(at: "\($0)/\(address)") }.first
+    resolverDirectories.compactMap { Self.readResolverConfiguration(at: "\($0)/\(address)") }.first
   }
 
   /// Returns nil if the file is unreadable. The C library also treats such a file as missing.
-  private static func resolver(at path: String) -> ResolverConfiguration? {
+  private static func readResolverConfiguration(at path: String) -> ResolverConfiguration? {
     guard let bytes = try? Files.open(path, [.read, .nonblocking]).read(resolverBytesMax) else {
       return nil
     }

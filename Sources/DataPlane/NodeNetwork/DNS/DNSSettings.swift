@@ -10,7 +10,7 @@ public struct DNSSettings: Sendable {
   public var clusterRanges: [IPRange] = []
   /// The client ranges to serve in addition to the cluster's pods and nodes and the host itself.
   public var additionalClients: [IPRange] = []
-  public var upstreams = Upstreams.fixed([])
+  public var upstreams = UpstreamSource.fixed([])
   /// The domains whose names are resolved by their own servers instead of the upstreams.
   public var stubDomains: [DomainName: [SocketAddress]] = [:]
   /// The path of the network namespace from which upstreams are queried, or nil for the current
@@ -24,7 +24,7 @@ public struct DNSSettings: Sendable {
   /// Reports a pod whose namespace has exceeded its budget.
   public var reportExcess: @Sendable (IPAddress) throws(Errno) -> Void = { _ in }
 
-  public enum Upstreams: Sendable {
+  public enum UpstreamSource: Sendable {
     case fixed([SocketAddress])
     /// The servers listed in a resolv.conf file, which is reread periodically.
     case resolvConf(path: String)

@@ -17,7 +17,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private var timers: [LoopTimer] = []
   private var port: UDPPort?
   private var stream: TCPConnection?
-  private var frames = DNSFrames()
+  private var frames = DNSStreamFramer()
 
   init(
     _ attempt: UpstreamAttempt, with server: SocketAddress, from network: UpstreamNetwork,
@@ -27,7 +27,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
     self.network = network
     self.server = server
     timeout = attempt.timeout
-    query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomWord()))
+    query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomUInt64()))
   }
 
   /// Sends the query. Calls `completion` once, in a later loop iteration.
@@ -35,13 +35,13 @@ final class UpstreamExchange: TCPConnectionDelegate {
     self.completion = completion
     timers = [
       // Resend once in case the datagram was lost.
-      loop.schedule(after: timeout / 2) { [self] in if !query.usesTCP { send() } },
+      loop.schedule(after: timeout / 2) { [self] in if !query.usesTCP { sendQuery() } },
       loop.schedule(after: timeout) { [self] in fail(.timedOut) },
     ]
-    send()
+    sendQuery()
   }
 
-  private func send() {
+  private func sendQuery() {
     do {
       if query.usesTCP { try sendByTCP() } else { try sendByUDP() }
     } catch {
@@ -51,7 +51,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   private func sendByUDP() throws(Errno) {
     if port == nil {
-      port = try UDPPort(network.datagramSocket(to: server), loop: loop, receive: handleDatagram)
+      port = try UDPPort(network.openDatagramSocket(to: server), loop: loop, receive: handleDatagram)
     }
     try port?.send(query.bytes, to: server)
   }
@@ -60,10 +60,10 @@ final class UpstreamExchange: TCPConnectionDelegate {
     port?.close()
     if stream == nil {
       stream = try TCPConnection(
-        connecting: network.streamSocket(to: server), to: server, timeout: timeout, loop: loop,
+        connecting: network.openStreamSocket(to: server), to: server, timeout: timeout, loop: loop,
         delegate: self)
     }
-    stream?.write(DNSFrames.frame(query.bytes))
+    stream?.write(DNSStreamFramer.frame(query.bytes))
   }
 
   private func handleDatagram(_ arrival: UDPPort.ReceiveResult) {
@@ -76,7 +76,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private func handleResponse(_ response: Bytes) {
     switch query.handleResponse(response) {
     case .answered(let answer): finish(.answered(answer))
-    case .resend: send()
+    case .resend: sendQuery()
     case .ignored: break
     }
   }
@@ -95,7 +95,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     frames.append(bytes)
-    while let response = frames.next() { handleResponse(response) }
+    while let response = frames.nextMessage() { handleResponse(response) }
   }
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {

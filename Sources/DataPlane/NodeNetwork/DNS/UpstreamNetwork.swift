@@ -24,19 +24,19 @@ final class UpstreamNetwork {
     }
   }
 
-  func datagramSocket(to server: SocketAddress) throws(Errno) -> DatagramSocket {
+  func openDatagramSocket(to server: SocketAddress) throws(Errno) -> DatagramSocket {
     guard let worker else { return try .connect(to: server) }
     return DatagramSocket(
       owning: try worker.runAndWait { () throws(Errno) in
-        try DatagramSocket.connect(to: server).release()
+        try DatagramSocket.connect(to: server).releaseDescriptor()
       })
   }
 
   /// Returns a socket whose connection is in progress.
-  func streamSocket(to server: SocketAddress) throws(Errno) -> Socket {
+  func openStreamSocket(to server: SocketAddress) throws(Errno) -> Socket {
     guard let worker else { return try .connect(to: server) }
     return Socket(
-      owning: try worker.runAndWait { () throws(Errno) in try Socket.connect(to: server).release() }
+      owning: try worker.runAndWait { () throws(Errno) in try Socket.connect(to: server).releaseDescriptor() }
     )
   }
 }

@@ -25,7 +25,7 @@ struct ExternalDaemon: Sendable {
 
   var executable: String? {
     let search = (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin"
-    return Process.find(name, path: search)
+    return Process.findExecutable(name, path: search)
   }
 
   /// Runs the program until it exits or detaches. Returns nil on success, and otherwise the first

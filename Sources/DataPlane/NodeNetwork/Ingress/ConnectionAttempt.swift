@@ -16,7 +16,7 @@ final class ConnectionAttempt {
   var failure: String? {
     do throws(Errno) {
       if let error { throw error }
-      try socket?.pendingError()
+      try socket?.throwPendingError()
       guard (try? socket?.peerAddress()) != nil else { throw .timedOut }
       return nil
     } catch {

@@ -21,32 +21,32 @@ struct HAProxy: Sendable {
     directory = try ExternalDaemon.runtimeDirectory("ingress")
   }
 
-  func path(_ name: String) -> String { "\(directory)/\(name)" }
+  func filePath(_ name: String) -> String { "\(directory)/\(name)" }
 
-  private var socket: String { path("admin.sock") }
+  private var socket: String { filePath("admin.sock") }
 
   /// The first arguments, which distinguish these processes from any other haproxy on the host.
-  private var argumentPrefix: [String] { ["-D", "-f", path(HAProxyFiles.configurationName)] }
+  private var argumentPrefix: [String] { ["-D", "-f", filePath(HAProxyFiles.configurationName)] }
 
   func makeDirectory() throws(Errno) {
-    try Files.makeDirectories(path(HAProxyFiles.jail))
-    try Files.setMode(path(HAProxyFiles.jail), 0o711)
+    try Files.makeDirectories(filePath(HAProxyFiles.jail))
+    try Files.setMode(filePath(HAProxyFiles.jail), 0o711)
   }
 
   /// Starts a process with the files in the directory, and returns its PID. The new process takes
   /// over the listening sockets of the previous one, which keeps running if the start fails.
   func start(logsAccess: Bool) throws -> Int32 {
-    var arguments = argumentPrefix + ["-p", path("haproxy.pid")]
+    var arguments = argumentPrefix + ["-p", filePath("haproxy.pid")]
     var previous = try Self.daemon.processes(startedWith: argumentPrefix)
     do {
-      _ = try execute("show version")
+      _ = try executeAdminCommand("show version")
       arguments += ["-x", socket]
     } catch {
       // An unresponsive process may still hold the ports.
       try ExternalDaemon.send(.kill, to: exchange(&previous, with: []))
     }
     // A socket of the same name would be shared, and the old process might get our next command.
-    let newSocket = path("admin-\(Hex.digits(Machine.randomWord())).sock")
+    let newSocket = filePath("admin-\(Hex.zeroPadded(Machine.randomUInt64())).sock")
     let environment = ["\(HAProxyFiles.socketVariable)=\(newSocket)"]
     // The access log goes to the proxy's standard error, which is already collected and rotated.
     if let alert = try run(arguments, environment: environment, output: logsAccess ? 2 : nil) {
@@ -58,18 +58,18 @@ struct HAProxy: Sendable {
     // old process whenever the new one finds a port in use.
     try ExternalDaemon.send(.user1, to: previous)
     try ExternalDaemon.send(.kill, to: previous.dropLast(Self.replacedProcessesMax))
-    guard let pid = Int32(try Files.read(path("haproxy.pid")).text.prefix(while: \.isNumber)) else {
-      throw Failure("haproxy started but did not write a process ID to \(path("haproxy.pid"))")
+    guard let pid = Int32(try Files.read(filePath("haproxy.pid")).text.prefix(while: \.isNumber)) else {
+      throw Failure("haproxy started but did not write a process ID to \(filePath("haproxy.pid"))")
     }
     return pid
   }
 
-  func accepts(_ configuration: String) throws -> Bool {
-    try Files.replace(path("trial.cfg"), with: Bytes(configuration))
+  func isValidConfiguration(_ configuration: String) throws -> Bool {
+    try Files.replace(filePath("trial.cfg"), with: Bytes(configuration))
     return try run(["-c", "-f", "trial.cfg"]) == nil
   }
 
-  func execute(_ command: String) throws(Errno) -> String {
+  func executeAdminCommand(_ command: String) throws(Errno) -> String {
     let connection = try Socket.connect(toPath: socket)
     try connection.descriptor.write(Bytes(command + "\n"))
     var response: [UInt8] = []
@@ -81,7 +81,7 @@ struct HAProxy: Sendable {
     }
   }
 
-  func remove() throws(Errno) {
+  func killAndRemoveFiles() throws(Errno) {
     try ExternalDaemon.send(.kill, to: Self.daemon.processes(startedWith: argumentPrefix))
     try Files.removeTree(directory)
   }

@@ -37,18 +37,18 @@ struct HAProxyDriver: Sendable {
   /// Whether haproxy may be running. It may have been started by an earlier proxy.
   var mayBeRunning: Bool { running != nil || Files.exists(haproxy.directory) }
 
-  mutating func forgetProcess() { running = nil }
+  mutating func clearRunningProcess() { running = nil }
 
   mutating func apply(_ desiredState: IngressCore.DesiredState) -> IngressCore.Event {
     do {
       guard !desiredState.records.isEmpty else {
         self = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
-        try haproxy.remove()
+        try haproxy.killAndRemoveFiles()
         return .served(faults: [:])
       }
       // Update the endpoints first, so that they stay current even if reloads keep failing.
-      do { try update(to: desiredState.endpoints) } catch { running = nil }
-      return .served(faults: try serve(merge(desiredState.records), desiredState.endpoints))
+      do { try updateEndpoints(to: desiredState.endpoints) } catch { running = nil }
+      return .served(faults: try applyRoutes(mergeRoutes(desiredState.records), desiredState.endpoints))
     } catch {
       merged = nil
       return .failed(reason: error is Errno ? "\(haproxy.directory): \(error)" : "\(error)")
@@ -56,7 +56,7 @@ struct HAProxyDriver: Sendable {
   }
 
   /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
-  private mutating func serve(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
+  private mutating func applyRoutes(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
     -> [String:
     [IngressFault]]
   {
@@ -70,15 +70,15 @@ struct HAProxyDriver: Sendable {
         }
       }
     }
-    let invalid = try running?.patternFaults ?? patternFaults()
+    let invalid = try running?.patternFaults ?? findInvalidPatterns()
     running?.patternFaults = invalid
     return faults.merging(invalid, uniquingKeysWith: +)
   }
 
   /// haproxy validates the patterns, because it is the one that matches them.
-  private func patternFaults() throws -> [String: [IngressFault]] {
+  private func findInvalidPatterns() throws -> [String: [IngressFault]] {
     var faults: [String: [IngressFault]] = [:]
-    for line in try haproxy.execute(HAProxyFiles.patternsCommand).split(byte: "\n") {
+    for line in try haproxy.executeAdminCommand(HAProxyFiles.patternsCommand).split(byte: "\n") {
       guard let (record, message) = line.split(atFirst: " ") else { continue }
       faults[String(record), default: []].append(
         IngressFault(.badPath, "\(message); the requests that it might match return 503"))
@@ -86,27 +86,27 @@ struct HAProxyDriver: Sendable {
     return faults
   }
 
-  private mutating func update(to desired: BackendEndpoints) throws {
+  private mutating func updateEndpoints(to desired: BackendEndpoints) throws {
     for (backend, present) in running?.endpoints ?? [:] {
       guard let endpoints = desired[backend], endpoints != present,
         let servers = running?.table.servers(of: backend)
       else { continue }
-      for command in servers.commands(from: try haproxy.execute(servers.listCommand), to: endpoints)
+      for command in servers.updateCommands(from: try haproxy.executeAdminCommand(servers.listCommand), to: endpoints)
       {
-        _ = try haproxy.execute(command)
+        _ = try haproxy.executeAdminCommand(command)
       }
       // The response text differs between versions, so read the state back to verify the update.
-      guard servers.matches(endpoints, in: try haproxy.execute(servers.listCommand)) else {
+      guard servers.matches(endpoints, in: try haproxy.executeAdminCommand(servers.listCommand)) else {
         throw HAProxy.Failure("haproxy did not apply the endpoint update")
       }
       running?.endpoints[backend] = endpoints
     }
   }
 
-  private mutating func merge(_ records: [String: IngressRecord]) throws -> MergedRoutes {
+  private mutating func mergeRoutes(_ records: [String: IngressRecord]) throws -> MergedRoutes {
     if let merged, merged.records == records { return merged }
     try haproxy.makeDirectory()
-    let certificateResults = try certificates.sync(Set(records.values.flatMap(\.allCertificates)))
+    let certificateResults = try certificates.syncFiles(Set(records.values.flatMap(\.allCertificates)))
     var faults: [String: [IngressFault]] = [:]
     let table = RouteTable(records, certificateStatuses: certificateResults, faults: &faults)
     let result = MergedRoutes(records: records, table: table, faults: faults)
@@ -118,12 +118,12 @@ struct HAProxyDriver: Sendable {
     let hasIPv6 = IPStack.families.contains(.v6)
     let files = HAProxyFiles(
       table, endpoints: endpoints, hasIPv6: hasIPv6, clusterRanges: clusterRanges)
-    for (name, text) in files.all { try Files.replace(haproxy.path(name), with: Bytes(text)) }
+    for (name, text) in files.all { try Files.replace(haproxy.filePath(name), with: Bytes(text)) }
     let used = table.backends
     running = RunningProcess(
       pid: try haproxy.start(logsAccess: table.logsAccess), table: table,
       endpoints: endpoints.filter { used.contains($0.key) })
     let ports = table.listeningPorts.map(String.init).joined(separator: " ")
-    try Files.replace(haproxy.path(HAProxy.portsFile), with: Bytes(ports))
+    try Files.replace(haproxy.filePath(HAProxy.portsFile), with: Bytes(ports))
   }
 }

@@ -12,14 +12,14 @@ public final class IngressServer {
   private let loop: EventLoop
   private let logger: Logger
   private let host: CoreHost<IngressCore>
-  private let caller: StoreCaller
+  private let caller: StoreEffectExecutor
   /// The thread that waits for haproxy to start, so that Service updates are not delayed.
   private let worker: WorkerPool
   private let onRevisionApplied: (Int64) -> Void
-  private let passwords: PasswordServer
+  private let passwords: PasswordCheckServer
   private var driver: HAProxyDriver
   private var watcher: ProcessWatcher?
-  private var certificates = ServedCertificates()
+  private var certificates = ServedCertificateChecker()
   private var backends = BackendChecks()
   private var backendCheckTimer: LoopTimer?
   /// The most recently requested records, and the faults from the last successful update.
@@ -37,33 +37,33 @@ public final class IngressServer {
     node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
     onRevisionApplied: @escaping (Int64) -> Void
   ) throws(Errno) {
-    let host = CoreHost(IngressCore(node: node, entropy: Machine.randomWord()), on: loop)
+    let host = CoreHost(IngressCore(node: node, entropy: Machine.randomUInt64()), on: loop)
     (self.loop, self.logger, self.host, self.onRevisionApplied) = (
       loop, logger, host, onRevisionApplied
     )
-    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    caller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
     worker = try WorkerPool(threads: 1)
     let haproxy = try HAProxy()
     driver = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
-    passwords = PasswordServer(at: haproxy.path(HAProxyFiles.proxySocket), loop: loop) {
+    passwords = PasswordCheckServer(at: haproxy.filePath(HAProxyFiles.proxySocket), loop: loop) {
       host.enqueue(.overloaded(record: $0, $1))
     }
     // The haproxy of an earlier proxy needs the server even while the store is unavailable.
-    servePasswords()
+    startPasswordServer()
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.enqueue(.start)
   }
 
   /// Kills the haproxy of this thread's network namespace, and removes its files.
-  public static func remove() throws(Errno) { try HAProxy().remove() }
+  public static func removeHAProxy() throws(Errno) { try HAProxy().killAndRemoveFiles() }
 
   /// The ports that the haproxy of this thread's network namespace was last started with.
-  public static func ports() -> [UInt16] {
-    let text = (try? Files.read(HAProxy().path(HAProxy.portsFile)).text) ?? ""
+  public static func lastStartedPorts() -> [UInt16] {
+    let text = (try? Files.read(HAProxy().filePath(HAProxy.portsFile)).text) ?? ""
     return text.split(byte: " ").compactMap { UInt16($0) }
   }
 
-  public func apply(_ batch: NetworkBatch) { host.enqueue(.batch(batch)) }
+  public func apply(_ batch: NetworkChangeBatch) { host.enqueue(.batch(batch)) }
 
   /// Stops the server. haproxy keeps serving, and the next proxy takes it over.
   public func close() {
@@ -76,11 +76,11 @@ public final class IngressServer {
   }
 
   /// Checks the certificates and the backends, and replaces a haproxy that no longer responds.
-  private func check() {
+  private func runHealthChecks() {
     checkCertificates()
     guard watcher != nil, let pid = driver.pid, !exchange(&isProbing, with: true) else { return }
     loop.offload(to: worker) { [haproxy = driver.haproxy] in
-      try? haproxy.execute(BackendChecks.command)
+      try? haproxy.executeAdminCommand(BackendChecks.command)
     } completion: { [weak self] (statistics: String?) in
       guard let self else { return }
       isProbing = false
@@ -88,19 +88,19 @@ public final class IngressServer {
       guard watcher != nil, driver.pid == pid else { return }
       report(failure: "haproxy does not respond")
       watcher.take()?.cancel()
-      restart(because: "it does not respond")
+      restartHAProxy(because: "it does not respond")
     }
   }
 
   private func checkBackends(statistics: String) {
-    let targets = backends.targets(
+    let targets = backends.endpointsToCheck(
       statistics: statistics, endpoints: records.isEmpty ? [:] : driver.endpoints)
     let attempts = targets.mapValues { $0.map(ConnectionAttempt.init) }
     if let backendCheckTimer { loop.cancel(backendCheckTimer) }
     backendCheckTimer = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
       guard let self else { return }
-      backends.record(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
-      ProcessProblems.set(backends.problems { self.host.core.node(of: $1, in: $0) }, of: "backends")
+      backends.recordResults(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
+      ProcessProblems.set(backends.unreachableBackendProblems { self.host.core.node(of: $1, in: $0) }, of: "backends")
     }
   }
 
@@ -111,20 +111,20 @@ public final class IngressServer {
 
   private func report(failure: String?) {
     let problem = failure.map {
-      Problem(
+      OperationalProblem(
         .ingress, "cannot serve Ingresses: \($0)",
         fix: "fix the error; the proxy retries automatically; see 'keelson help ingress'")
     }
     ProcessProblems.set([problem].compactMap(\.self), of: "ingress")
   }
 
-  private func finish(_ outcome: IngressCore.Event) {
+  private func handleApplyOutcome(_ outcome: IngressCore.Event) {
     if case .failed(let reason) = outcome { report(failure: reason) } else { report(failure: nil) }
     if case .served(let new) = outcome, exchange(&faults, with: new) != new { checkCertificates() }
     host.enqueue(outcome)
   }
 
-  private func servePasswords() {
+  private func startPasswordServer() {
     do { try passwords.listen() } catch {
       logger.warn("cannot check passwords; requests that need one return 503", ["reason": error])
     }
@@ -132,15 +132,15 @@ public final class IngressServer {
 
   private func perform(_ effect: IngressCore.Effect) {
     switch effect {
-    case .serve(let desiredState): serve(desiredState)
+    case .serve(let desiredState): applyDesiredState(desiredState)
     case .revisionApplied(let revision): onRevisionApplied(revision)
     case .store(let effect): caller.perform(effect)
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     }
   }
 
-  private func serve(_ desiredState: IngressCore.DesiredState) {
+  private func applyDesiredState(_ desiredState: IngressCore.DesiredState) {
     if exchange(&records, with: desiredState.records) != desiredState.records {
       checkCertificates()
     }
@@ -148,11 +148,11 @@ public final class IngressServer {
       checkTimer.take()?.cancel()
       checkBackends(statistics: "")
     } else if checkTimer == nil {
-      checkTimer = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.check()
+      checkTimer = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.runHealthChecks()
       }
     }
     guard !desiredState.records.isEmpty || driver.mayBeRunning else {
-      return finish(.served(faults: [:]))
+      return handleApplyOutcome(.served(faults: [:]))
     }
     watcher.take()?.cancel()
     loop.offload(to: worker) { [driver] in
@@ -160,28 +160,28 @@ public final class IngressServer {
       let outcome = next.apply(desiredState)
       return (next, outcome)
     } completion: { [weak self] (next: HAProxyDriver, outcome: IngressCore.Event) in
-      self?.finish(outcome)
+      self?.handleApplyOutcome(outcome)
       self?.updateDriver(with: next)
     }
   }
 
   private func updateDriver(with next: HAProxyDriver) {
     let previousPID = exchange(&driver, with: next).pid
-    servePasswords()
+    startPasswordServer()
     guard let pid = driver.pid else { return }
     if pid != previousPID {
       logger.info("haproxy is running", ["pid": pid, "folder": driver.haproxy.directory])
     }
     do {
-      watcher = try ProcessWatcher(pid: pid, loop: loop) { [weak self] in self?.restart() }
+      watcher = try ProcessWatcher(pid: pid, loop: loop) { [weak self] in self?.restartHAProxy() }
     } catch {
-      restart()
+      restartHAProxy()
     }
   }
 
-  private func restart(because reason: String = "it exited") {
+  private func restartHAProxy(because reason: String = "it exited") {
     logger.warn("restarting the Ingress proxy (haproxy) because \(reason)")
-    driver.forgetProcess()
+    driver.clearRunningProcess()
     host.enqueue(.exited)
   }
 }

@@ -9,7 +9,7 @@ import NodeNetworkCore
 ///
 ///     RECORD HASH HEX-PASSWORD    the response is `match`, `mismatch` or `busy`
 ///     RECORD                      reports that the record's patterns have exceeded their budget
-final class PasswordServer {
+final class PasswordCheckServer {
   private let loop: EventLoop
   private let path: String
   private let onOverload: (String, IngressFault) -> Void
@@ -30,7 +30,7 @@ final class PasswordServer {
     if worker == nil { worker = try WorkerPool(threads: 1) }
     listener = try TCPListener(Socket.listen(atPath: path), at: .anyV4, loop: loop) {
       [weak self, loop] socket, peer in
-      let reader = LineReader { self?.handle($0, from: $1) }
+      let reader = LineReader { self?.handleRequestLine($0, from: $1) }
       // The script repeats a request whose connection fails.
       _ = try? TCPConnection(socket, peer: peer, loop: loop, delegate: reader)
     }
@@ -40,7 +40,7 @@ final class PasswordServer {
 
   func close() { listener.take()?.close() }
 
-  private func handle(_ line: String, from connection: TCPConnection) {
+  private func handleRequestLine(_ line: String, from connection: TCPConnection) {
     let fields = line.split(byte: " ", omittingEmptySubsequences: false).map(String.init)
     if fields.count == 1 {
       onOverload(fields[0], .patternOverload)
@@ -55,16 +55,16 @@ final class PasswordServer {
       onOverload(fields[0], .passwordOverload)
       return respond("busy", to: connection)
     }
-    startNext()
+    startNextCheck()
   }
 
-  private func startNext() {
+  private func startNextCheck() {
     guard let worker, let check = queue.startNext() else { return }
     loop.offload(to: worker) {
       UnixCrypt.matches(check.password, hash: check.hash.text)
     } completion: { [self] (isMatch: Bool) in
-      for client in queue.finish() { respond(isMatch ? "match" : "mismatch", to: client) }
-      startNext()
+      for client in queue.finishRunningCheck() { respond(isMatch ? "match" : "mismatch", to: client) }
+      startNextCheck()
     }
   }
 

@@ -9,18 +9,18 @@ import StoreClient
 final class AnnouncerRunner {
   private let loop: EventLoop
   private let logger: Logger
-  private let host: CoreHost<Announcer>
-  private let caller: StoreCaller
-  private var links: HostLinks?
-  private var ports: [FramePort.Key: FramePort] = [:]
-  private var groups: [Announcer.Binding: GroupMembership] = [:]
+  private let host: CoreHost<LoadBalancerAnnouncer>
+  private let caller: StoreEffectExecutor
+  private var links: HostLinkMonitor?
+  private var ports: [EthernetFrameSocket.Key: EthernetFrameSocket] = [:]
+  private var groups: [LoadBalancerAnnouncer.AddressBinding: MulticastGroupMembership] = [:]
 
   private static let retryDelay = Duration.seconds(5)
 
   init(node: String, client: StoreClient, loop: EventLoop, logger: Logger) {
     (self.loop, self.logger) = (loop, logger)
-    host = CoreHost(Announcer(node: node, entropy: Machine.randomWord()), on: loop)
-    caller = StoreCaller(client: client) { [host] in host.enqueue(.store($0)) }
+    host = CoreHost(LoadBalancerAnnouncer(node: node, entropy: Machine.randomUInt64()), on: loop)
+    caller = StoreEffectExecutor(client: client) { [host] in host.enqueue(.store($0)) }
     host.setEffectHandler { [weak self] in self?.perform($0) }
     readLinks()
   }
@@ -38,44 +38,44 @@ final class AnnouncerRunner {
     for port in ports.values { port.close() }
   }
 
-  private func perform(_ effect: Announcer.Effect) {
+  private func perform(_ effect: LoadBalancerAnnouncer.Effect) {
     switch effect {
     case .listen(let bindings):
-      do { try listen(at: bindings) } catch { withdraw(after: error) }
+      do { try listen(at: bindings) } catch { withdrawAnnouncements(after: error) }
     case .send(let frame, let link): ports[.init(link: link, kind: frame.kind)]?.send(frame)
     case .store(let effect): caller.perform(effect)
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     }
   }
 
   private func readLinks() {
     do throws(Errno) {
-      if links == nil { links = try HostLinks(loop: loop) { [weak self] in self?.readLinks() } }
-      host.enqueue(.links(try HostLinks.read()))
+      if links == nil { links = try HostLinkMonitor(loop: loop) { [weak self] in self?.readLinks() } }
+      host.enqueue(.links(try HostLinkMonitor.readLinks()))
     } catch {
       // A device may be removed during the read. This must not release any address.
       logger.warn("failed to list the host's network interfaces; retrying", ["error": error])
-      readLinksLater()
+      scheduleLinkReadRetry()
     }
   }
 
-  private func readLinksLater() {
+  private func scheduleLinkReadRetry() {
     _ = loop.schedule(after: Self.retryDelay) { [weak self] in self?.readLinks() }
   }
 
   /// Reports no links, so that this node's addresses are assigned to other nodes, and retries
   /// later.
-  private func withdraw(after error: Errno) {
+  private func withdrawAnnouncements(after error: Errno) {
     logger.error(
       "cannot announce load balancer IPs from this node: failed to open a socket; retrying",
       ["error": error])
     host.enqueue(.links([]))
-    readLinksLater()
+    scheduleLinkReadRetry()
   }
 
-  private func listen(at bindings: [Announcer.Binding]) throws(Errno) {
-    var keys: Set<FramePort.Key> = []
+  private func listen(at bindings: [LoadBalancerAnnouncer.AddressBinding]) throws(Errno) {
+    var keys: Set<EthernetFrameSocket.Key> = []
     for binding in bindings {
       keys.insert(.init(link: binding.link.index, kind: .heartbeat))
       keys.insert(
@@ -83,14 +83,14 @@ final class AnnouncerRunner {
     }
     for key in Set(ports.keys).subtracting(keys) { ports.removeValue(forKey: key)?.close() }
     for key in keys where ports[key] == nil {
-      ports[key] = try FramePort(key, loop: loop) { [host] in
+      ports[key] = try EthernetFrameSocket(key, loop: loop) { [host] in
         host.enqueue(.frame($0, link: key.link))
       }
     }
     for binding in Set(groups.keys).subtracting(bindings) { groups[binding] = nil }
     for binding in bindings where groups[binding] == nil {
-      guard let group = binding.address.ipv6.map(NeighbourRequest.group) else { continue }
-      groups[binding] = try GroupMembership(group, link: binding.link.index)
+      guard let group = binding.address.ipv6.map(NeighbourRequest.solicitedNodeGroup) else { continue }
+      groups[binding] = try MulticastGroupMembership(group, link: binding.link.index)
     }
   }
 }

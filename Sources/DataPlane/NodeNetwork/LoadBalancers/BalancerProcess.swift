@@ -7,7 +7,7 @@ public import StoreClient
 /// The node component of load balancers. It runs alongside the proxy and uses the proxy's records.
 /// It creates no socket, timer or key until a Service needs one. All methods must be called on the
 /// loop's thread.
-public final class BalancerProcess {
+public final class LoadBalancerNodeComponent {
   private let node: String
   private let client: StoreClient?
   private let loop: EventLoop
@@ -29,7 +29,7 @@ public final class BalancerProcess {
       node: node, loop: loop, logger: logger, isProxyReady: isProxyReady)
   }
 
-  public func apply(_ batch: NetworkBatch) {
+  public func apply(_ batch: NetworkChangeBatch) {
     healthPorts.apply(batch.changes)
     guard let balancers = batch.balancers else { return }
     records = balancers

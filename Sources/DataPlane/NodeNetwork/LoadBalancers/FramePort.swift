@@ -3,7 +3,7 @@ import Linux
 import NodeNetworkCore
 
 /// Sends and receives frames of one kind on one link. The loop retains it until `close` is called.
-final class FramePort: EventSource {
+final class EthernetFrameSocket: EventSource {
   private let loop: EventLoop
   private let socket: FrameSocket
   private let receive: (EthernetFrame) -> Void
@@ -19,7 +19,7 @@ final class FramePort: EventSource {
   init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {
     (self.loop, self.receive) = (loop, receive)
     socket = try FrameSocket(link: key.link, type: key.kind.rawValue)
-    if key.kind == .heartbeat { try socket.join(LoadBalancerHeartbeat.group) }
+    if key.kind == .heartbeat { try socket.joinMulticastGroup(LoadBalancerHeartbeat.group) }
     try loop.register(socket.rawValue, .readable, self)
   }
 
@@ -30,7 +30,7 @@ final class FramePort: EventSource {
 
   func close() { loop.deregister(socket.rawValue) }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     do {
       for _ in 0..<Self.framesPerIteration {
         if let frame = EthernetFrame(try socket.receive()) { receive(frame) }

@@ -13,8 +13,8 @@ final class HealthCheckPorts {
   private let loop: EventLoop
   private let logger: Logger
   private let isProxyReady: () -> Bool
-  private var checks: HealthChecks
-  private var ports: [ServiceName: PlainHTTPPort] = [:]
+  private var checks: NodePortHealthChecks
+  private var ports: [ServiceName: PlainHTTPServer] = [:]
   private var isRetryScheduled = false
 
   private static let retryDelay = Duration.seconds(5)
@@ -27,47 +27,47 @@ final class HealthCheckPorts {
 
   init(node: String, loop: EventLoop, logger: Logger, isProxyReady: @escaping () -> Bool) {
     (self.loop, self.logger, self.isProxyReady) = (loop, logger, isProxyReady)
-    checks = HealthChecks(node: node)
+    checks = NodePortHealthChecks(node: node)
   }
 
   func apply(_ changes: [NetworkChange]) {
     let before = checks.ports
     checks.apply(changes)
-    if checks.ports != before { listen() }
+    if checks.ports != before { updateListeners() }
   }
 
-  private func listen() {
+  private func updateListeners() {
     for (service, port) in ports where checks.ports[service] != port.address.port {
       ports.removeValue(forKey: service)?.close()
     }
     for (service, number) in checks.ports where ports[service] == nil {
       do {
-        ports[service] = try PlainHTTPPort(
+        ports[service] = try PlainHTTPServer(
           on: SocketAddress(.anyV4, port: number), limits: Self.limits, loop: loop, logger: logger
-        ) { [self] _ in page(of: service) }
+        ) { [self] _ in healthPage(of: service) }
       } catch {
         logger.warn(
           "failed to listen on the healthCheckNodePort of a Service",
           ["service": service, "port": number, "error": error])
-        listenLater()
+        scheduleListenRetry()
       }
     }
   }
 
-  private func listenLater() {
+  private func scheduleListenRetry() {
     guard !isRetryScheduled else { return }
     isRetryScheduled = true
     _ = loop.schedule(after: Self.retryDelay) { [self] in
       isRetryScheduled = false
-      listen()
+      updateListeners()
     }
   }
 
-  private func page(of service: ServiceName) -> PlainHTTPPort.Page {
+  private func healthPage(of service: ServiceName) -> PlainHTTPServer.Response {
     let count = checks.endpointCount(of: service)
-    return PlainHTTPPort.Page(
+    return PlainHTTPServer.Response(
       count > 0 && isProxyReady() ? .ok : .serviceUnavailable,
       ["content-type": "application/json", "x-load-balancing-endpoint-weight": Bytes("\(count)")],
-      checks.page(of: service, isProxyReady: isProxyReady()).text() + "\n")
+      checks.responseBody(of: service, isProxyReady: isProxyReady()).text() + "\n")
   }
 }

@@ -5,7 +5,7 @@ import Netlink
 import NodeNetworkCore
 
 /// Reports when the host's network interfaces or their addresses may have changed.
-final class HostLinks: EventSource {
+final class HostLinkMonitor: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
   private let onChange: () -> Void
@@ -23,14 +23,14 @@ final class HostLinks: EventSource {
   }
 
   /// Returns the host's networks that have Ethernet neighbors.
-  static func read() throws(Errno) -> [Announcer.Link] {
+  static func readLinks() throws(Errno) -> [LoadBalancerAnnouncer.Link] {
     var kernel = try NetlinkSocket(.route)
-    var links: [Announcer.Link] = []
+    var links: [LoadBalancerAnnouncer.Link] = []
     for hostAddress in try kernel.addresses(.v4) + kernel.addresses(.v6)
     where hostAddress.hasNeighbours {
       let device = try kernel.reply(
-        to: NetworkLink.find(index: hostAddress.linkIndex), NetworkLink.init)
-      let link = Announcer.Link(
+        to: NetworkLink.getRequest(index: hostAddress.linkIndex), NetworkLink.init)
+      let link = LoadBalancerAnnouncer.Link(
         index: device.index, macAddress: device.hardwareAddress,
         network: IPRange(hostAddress.address, prefixLength: hostAddress.prefixLength))
       if device.isUp, device.hardwareAddress.count == 6, !links.contains(link) {
@@ -42,7 +42,7 @@ final class HostLinks: EventSource {
 
   func close() { loop.deregister(notifications.rawValue) }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     // The contents of the notifications are ignored, because all links are read again.
     _ = try? notifications.receivePending()
     onChange()

@@ -13,7 +13,7 @@ protocol ProxyBackend: AnyObject {
 
   /// Writes the changes, at most one for each frontend, at a cost independent of the table size.
   /// Also finishes the drains that are due, so `changes` may be empty.
-  func apply(_ changes: [TableChange], now: Instant) throws(ProxyFailure)
+  func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure)
 
   /// The time at which `apply` must next be called to check a draining endpoint.
   var nextDue: Instant? { get }

@@ -23,21 +23,21 @@ public final class NetworkFeed {
 
   /// `deliver` is never called before this returns.
   public init(
-    _ origin: Origin, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkBatch) -> Void
+    _ origin: Origin, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkChangeBatch) -> Void
   ) throws(Failure) {
     switch origin {
     case .file(let path):
       stop = try TableFileWatcher(path, loop: loop, logger: logger, deliver: deliver).close
     case .store(let client):
-      let host = CoreHost(NetworkFollower(entropy: Machine.randomWord()), on: loop)
-      let caller = StoreCaller(client: client, logger: logger) { [weak host] in
+      let host = CoreHost(NetworkFollower(entropy: Machine.randomUInt64()), on: loop)
+      let caller = StoreEffectExecutor(client: client, logger: logger) { [weak host] in
         host?.enqueue(.store($0))
       }
       host.setEffectHandler { [weak host] effect in
         switch effect {
         case .store(let effect): caller.perform(effect)
         case .deliver(let batch): deliver(batch)
-        case .wake(let due): host?.wake(at: due)
+        case .wake(let due): host?.scheduleTick(at: due)
         case .log(let note):
           logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
         }

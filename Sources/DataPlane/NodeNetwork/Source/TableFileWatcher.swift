@@ -9,14 +9,14 @@ import NodeNetworkCore
 final class TableFileWatcher {
   private let path: String
   private let logger: Logger
-  private let deliver: (NetworkBatch) -> Void
+  private let deliver: (NetworkChangeBatch) -> Void
   private var watch: DirectoryWatchSource?
   private var known = KnownRecords()
   private var text: Bytes?
   private var version: Int64 = 0
 
   init(
-    _ path: String, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkBatch) -> Void
+    _ path: String, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkChangeBatch) -> Void
   ) throws(NetworkFeed.Failure) {
     self.path = path
     self.logger = logger
@@ -24,8 +24,8 @@ final class TableFileWatcher {
     do {
       // Start the watch before reading, so that no version is missed.
       watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.directoryChanged($0) }
-      _ = try watch?.add(Files.directory(of: path))
-      try read()
+      _ = try watch?.addWatch(Files.directory(of: path))
+      try reloadFile()
     } catch {
       close()
       throw NetworkFeed.Failure(description: "\(path): \(error)")
@@ -41,7 +41,7 @@ final class TableFileWatcher {
     let name = path.split(byte: "/").last ?? ""
     guard changes.contains(where: { $0.directory == nil || $0.name == name }) else { return }
     do {
-      try read()
+      try reloadFile()
     } catch {
       logger.warn(
         "failed to reload the file; keeping the previously loaded Services",
@@ -49,7 +49,7 @@ final class TableFileWatcher {
     }
   }
 
-  private func read() throws {
+  private func reloadFile() throws {
     let text = try Files.read(path)
     guard text != self.text else { return }
     self.text = text
@@ -58,9 +58,9 @@ final class TableFileWatcher {
       throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
     }
     let records = try TableFile.records(in: text)
-    let keys = try WireGuardKey.all(inTable: text)
+    let keys = try WireGuardKey.keysByNode(inTable: text)
     version += 1
-    var batch = NetworkBatch(known.replace(with: records), revision: version)
+    var batch = NetworkChangeBatch(known.replaceRecords(with: records), revision: version)
     batch.wireGuardKeys = keys
     deliver(batch)
   }

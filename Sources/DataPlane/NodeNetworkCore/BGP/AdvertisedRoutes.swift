@@ -9,7 +9,7 @@ import Objects
 /// traffic for any address in the routers' network.
 public struct AdvertisedRoutes: Sendable {
   private let node: String
-  private let networks: [NodeNetwork]
+  private let networks: [NodeNetworkSettings]
   private let includesPods: Bool
   /// Nil while the Node does not exist.
   private var podRanges: [IPRange]?
@@ -19,13 +19,13 @@ public struct AdvertisedRoutes: Sendable {
   /// The IP families of this node's ready endpoints, by Service and EndpointSlice.
   private var localFamilies: [ServiceName: [String: Set<IPFamily>]] = [:]
 
-  public init(node: String, networks: [NodeNetwork], includesPods: Bool) {
+  public init(node: String, networks: [NodeNetworkSettings], includesPods: Bool) {
     self.node = node
     self.networks = networks
     self.includesPods = includesPods
   }
 
-  public mutating func apply(_ batch: NetworkBatch) {
+  public mutating func apply(_ batch: NetworkChangeBatch) {
     if let records = batch.balancers { balancers = records }
     for change in batch.changes {
       switch change {

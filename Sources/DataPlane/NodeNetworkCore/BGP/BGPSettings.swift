@@ -10,7 +10,7 @@ public struct BGPPeer: Hashable, Sendable, CustomStringConvertible {
     let parts = text.utf8.split(separator: UInt8(ascii: "="), omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
     guard parts.count == 2, let address = IPAddress(parts[0]), address.isUnicast,
-      let number = BGPSettings.asNumber(parts[1])
+      let number = BGPSettings.parseASNumber(parts[1])
     else { return nil }
     self.address = address
     asNumber = number
@@ -35,7 +35,7 @@ public struct BGPSettings: Hashable, Sendable {
   public var isEnabled: Bool { !peers.isEmpty }
 
   /// Parses an AS number. The numbers 0, 23456 and 4294967295 are reserved (RFC 7607, 6793, 7300).
-  public static func asNumber(_ text: String) -> UInt32? {
+  public static func parseASNumber(_ text: String) -> UInt32? {
     guard let number = UInt32(text), ![0, 23456, UInt32.max].contains(number) else { return nil }
     return number
   }

@@ -25,7 +25,7 @@ public struct BIRDConfiguration: Equatable, Sendable {
       for peer in settings.peers where peer.address.family == local.family {
         lines.append(
           """
-          protocol bgp \(Self.name(of: peer)) {
+          protocol bgp \(Self.protocolName(of: peer)) {
             local \(local) as \(settings.asNumber);
             neighbor \(peer.address) as \(peer.asNumber);
             multihop;
@@ -44,7 +44,7 @@ public struct BIRDConfiguration: Equatable, Sendable {
   }
 
   /// Reads the response to `show protocols`.
-  public func sessions(inProtocols response: String) -> BGPSessions {
+  public func parseSessions(inProtocols response: String) -> BGPSessions {
     // A line begins with a reply code and a hyphen, or with a space.
     let rows = response.split(byte: "\n").map { line in
       String(line.drop { $0.isNumber || $0 == "-" }).split(byte: " ").filter { !$0.isEmpty }
@@ -52,7 +52,7 @@ public struct BIRDConfiguration: Equatable, Sendable {
     }
     var sessions = BGPSessions()
     for peer in settings.peers {
-      let row = rows.first { $0.first == Self.name(of: peer) } ?? []
+      let row = rows.first { $0.first == Self.protocolName(of: peer) } ?? []
       if row.contains("Established") {
         sessions.establishedFamilies.insert(peer.address.family)
         continue
@@ -73,7 +73,7 @@ public struct BIRDConfiguration: Equatable, Sendable {
   }
 
   /// The name depends only on the address, so adding a peer does not restart other sessions.
-  private static func name(of peer: BGPPeer) -> String {
+  private static func protocolName(of peer: BGPPeer) -> String {
     "peer_" + peer.address.octets.map { String($0, radix: 16) }.joined(separator: "_")
   }
 }

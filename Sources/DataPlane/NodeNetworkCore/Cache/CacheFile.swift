@@ -12,11 +12,11 @@ struct CacheFile {
   private static let header = Bytes("keelson cache 1\n")
 
   static func encode(_ entries: [Bytes: Bytes]) -> Bytes {
-    Bytes(joining: [header, block(entries.lazy.map { ($0.key, $0.value) })])
+    Bytes(joining: [header, encodeBlock(entries.lazy.map { ($0.key, $0.value) })])
   }
 
   /// Returns a block to append to a file.
-  static func block(_ entries: some Sequence<(Bytes, Bytes)>) -> Bytes {
+  static func encodeBlock(_ entries: some Sequence<(Bytes, Bytes)>) -> Bytes {
     var body = ByteBuffer()
     for (key, value) in entries {
       body.write(prefixed: key)

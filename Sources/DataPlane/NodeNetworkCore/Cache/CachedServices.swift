@@ -36,7 +36,7 @@ public struct CachedServices: Sendable {
       if let key = NetworkKey(key) {
         guard let record = try? NetworkChange(key: key, value: value) else { return nil }
         records.append(record)
-      } else if let node = WireGuardKey.node(in: key) {
+      } else if let node = WireGuardKey.nodeName(in: key) {
         wireGuardKeys[node] = WireGuardKey(value.text)
       } else if key.hasPrefix(ServiceCacheWriter.podPrefix),
         let address = IPAddress(key.dropFirst(ServiceCacheWriter.podPrefix.count).text)
@@ -50,7 +50,7 @@ public struct CachedServices: Sendable {
   ///
   /// A pod that has restarted is an endpoint again, at its new address, once it listens. A Service
   /// with such a pod uses only this node's pods, because other nodes may have restarted too.
-  public mutating func batch(for pods: [String: LocalPod]) -> NetworkBatch {
+  public mutating func takeBatch(for pods: [String: LocalPod]) -> NetworkChangeBatch {
     let inUse = Set(pods.values.flatMap(\.addresses))
     var restarted: [ServiceName: Set<IPFamily>] = [:]
     var current = records
@@ -77,15 +77,15 @@ public struct CachedServices: Sendable {
       }
       current[index] = .endpoints(name, slice: slice, record)
     }
-    var batch = NetworkBatch(delivered.replace(with: current), revision: 0)
+    var batch = NetworkChangeBatch(delivered.replaceRecords(with: current), revision: 0)
     batch.wireGuardKeys = wireGuardKeys
     return batch
   }
 
   /// Turns the store's first batch into the changes that replace the cached records.
-  public mutating func replace(with first: NetworkBatch) -> NetworkBatch {
+  public mutating func replaceCachedRecords(with first: NetworkChangeBatch) -> NetworkChangeBatch {
     var batch = first
-    batch.changes = delivered.replace(with: first.changes)
+    batch.changes = delivered.replaceRecords(with: first.changes)
     batch.wireGuardKeys = first.wireGuardKeys ?? [:]
     return batch
   }

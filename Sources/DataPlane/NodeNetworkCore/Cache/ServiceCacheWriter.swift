@@ -31,9 +31,9 @@ public struct ServiceCacheWriter: Sendable {
     entries[Self.bootKey] = Bytes(boot)
   }
 
-  public mutating func apply(_ batch: NetworkBatch) {
+  public mutating func apply(_ batch: NetworkChangeBatch) {
     for change in batch.changes {
-      set(change.key.bytes, to: change.value)
+      setEntry(change.key.bytes, to: change.value)
       if case .endpoints(_, _, let record?) = change,
         record.endpoints.contains(where: { $0.node == node })
       {
@@ -41,7 +41,7 @@ public struct ServiceCacheWriter: Sendable {
       }
     }
     guard let keys = batch.wireGuardKeys else { return }
-    wireGuardEntries = replace(
+    wireGuardEntries = replaceEntries(
       wireGuardEntries, with: keys.map { (WireGuardKey.storeKey($0), Bytes($1.description)) })
   }
 
@@ -53,7 +53,7 @@ public struct ServiceCacheWriter: Sendable {
     let owners = pods.flatMap { uid, pod in
       pod.addresses.map { (Bytes(joining: [Self.podPrefix, Bytes($0.description)]), Bytes(uid)) }
     }
-    podEntries = replace(podEntries, with: owners)
+    podEntries = replaceEntries(podEntries, with: owners)
   }
 
   /// Returns nil if the file is up to date.
@@ -61,7 +61,7 @@ public struct ServiceCacheWriter: Sendable {
     let changed = exchange(&unsaved, with: [])
     if let appendable = appendableBytes {
       guard !changed.isEmpty else { return nil }
-      let block = CacheFile.block(changed.map { ($0, entries[$0] ?? Bytes()) })
+      let block = CacheFile.encodeBlock(changed.map { ($0, entries[$0] ?? Bytes()) })
       appendableBytes = appendable - block.count
       if block.count <= appendable { return .append(block) }
     }
@@ -72,15 +72,15 @@ public struct ServiceCacheWriter: Sendable {
 
   public mutating func writeFailed() { appendableBytes = nil }
 
-  private mutating func set(_ key: Bytes, to value: Bytes?) {
+  private mutating func setEntry(_ key: Bytes, to value: Bytes?) {
     if exchange(&entries[key], with: value) != value { unsaved.insert(key) }
   }
 
   /// Replaces a group of entries, and returns its new keys.
-  private mutating func replace(_ old: [Bytes], with new: [(Bytes, Bytes)]) -> [Bytes] {
+  private mutating func replaceEntries(_ old: [Bytes], with new: [(Bytes, Bytes)]) -> [Bytes] {
     let keys = new.map(\.0)
-    for key in Set(old).subtracting(keys) { set(key, to: nil) }
-    for (key, value) in new { set(key, to: value) }
+    for key in Set(old).subtracting(keys) { setEntry(key, to: nil) }
+    for (key, value) in new { setEntry(key, to: value) }
     return keys
   }
 }

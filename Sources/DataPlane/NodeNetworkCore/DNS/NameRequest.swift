@@ -2,7 +2,7 @@ public import Base
 import DNS
 
 /// The sender of a query, and the destination of the response.
-public struct NameClient: Hashable, Sendable {
+public struct DNSClient: Hashable, Sendable {
   public let endpoint: IPEndpoint
   /// The number of the TCP connection; nil for UDP.
   public let connection: UInt64?
@@ -26,12 +26,12 @@ public struct NameClient: Hashable, Sendable {
 ///     the queried name --alias of an ExternalName--> its target --> ...
 ///          | does not exist
 ///          +--> the next name in the client's search list --> ...
-public struct NameRequest: Hashable, Sendable {
-  public let client: NameClient
+public struct DNSRequest: Hashable, Sendable {
+  public let client: DNSClient
   private var query: DNSMessage
   let question: Question
   /// The lookup whose answer is needed next.
-  private(set) var lookup: Lookup
+  private(set) var lookup: DNSLookup
   /// The aliases that lead from the question to the lookup.
   private var aliases: [ResourceRecord] = []
   private var searchNames: ArraySlice<DomainName> = []
@@ -41,25 +41,25 @@ public struct NameRequest: Hashable, Sendable {
 
   private static let aliasesMax = 8
 
-  init(_ query: DNSMessage, question: Question, from client: NameClient) {
+  init(_ query: DNSMessage, question: Question, from client: DNSClient) {
     self.client = client
     self.query = query
     self.question = question
     // Drop the query's records to bound memory use: the request may wait, and a client can fill its
     // query with records.
     self.query.answer = Answer(.noError)
-    lookup = Lookup(
+    lookup = DNSLookup(
       question: question, wantsSignatures: query.edns?.wantsSignatures ?? false,
       disablesChecking: query.flags.contains(.checkingDisabled))
   }
 
-  mutating func search(_ searchNames: [DomainName]) {
+  mutating func setSearchNames(_ searchNames: [DomainName]) {
     self.searchNames = searchNames[...]
   }
 
   /// Applies the zone's answer to `lookup`. Returns the final answer, or nil if another lookup is
   /// needed.
-  mutating func resolve(fromZone answer: Answer) -> Answer? {
+  mutating func applyAnswer(fromZone answer: Answer) -> Answer? {
     isAuthoritative = true
     guard question.type != .cname, question.type != .any, let alias = answer.records.first,
       alias.type == .cname, let target = alias.data.names.first
@@ -71,7 +71,7 @@ public struct NameRequest: Hashable, Sendable {
       if rotation > 0 {
         answer.records = Array(answer.records[rotation...] + answer.records[..<rotation])
       }
-      return resolve(answer)
+      return applyResolvedAnswer(answer)
     }
     guard aliases.count < Self.aliasesMax else { return originalAnswer ?? Answer(.serverFailure) }
     aliases.append(alias)
@@ -81,7 +81,7 @@ public struct NameRequest: Hashable, Sendable {
 
   /// Applies an answer whose aliases are already resolved, such as an upstream's. Returns the final
   /// answer, or nil if another lookup is needed.
-  mutating func resolve(_ answer: Answer) -> Answer? {
+  mutating func applyResolvedAnswer(_ answer: Answer) -> Answer? {
     if answer.code == .noSuchName, let searchName = searchNames.popFirst() {
       originalAnswer = originalAnswer ?? answer
       aliases = [
@@ -96,7 +96,7 @@ public struct NameRequest: Hashable, Sendable {
     return complete
   }
 
-  func response(_ answer: Answer) -> NameServer.Effect {
+  func makeResponseEffect(_ answer: Answer) -> NameServer.Effect {
     var response = query.response(answer)
     if isAuthoritative, answer.isConclusive { response.flags.insert(.authoritative) }
     let bytesMax = client.connection == nil ? query.datagramBytesMax : DNSMessage.streamBytesMax

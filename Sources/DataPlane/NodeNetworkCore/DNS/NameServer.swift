@@ -12,16 +12,16 @@ public struct NameServer {
   private var cache = ResponseCache()
   private var forwarder: Forwarder
   private var expansion: SearchExpansion
-  private var queries = RateBudget(interval: .seconds(1) / queriesPerSecond, burst: 2000)
-  private var reports = RateBudget(interval: .seconds(60), burst: 1)
+  private var queries = NamespaceRateLimiter(interval: .seconds(1) / queriesPerSecond, burst: 2000)
+  private var reports = NamespaceRateLimiter(interval: .seconds(60), burst: 1)
 
   /// The number of queries per second that the pods of one namespace may send.
   static let queriesPerSecond = 5000
 
   public enum Event {
-    case received(Bytes, from: NameClient)
+    case received(Bytes, from: DNSClient)
     /// The result of `readResolver`. The configuration is empty if the client is not a known pod.
-    case resolverRead(NameRequest, ResolverConfiguration)
+    case resolverRead(DNSRequest, ResolverConfiguration)
     /// The result of `forward`.
     case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
     case upstreamsChanged([String])
@@ -29,9 +29,9 @@ public struct NameServer {
   }
 
   public enum Effect: Hashable {
-    case respond(DNSMessage, bytesMax: Int, to: NameClient)
+    case respond(DNSMessage, bytesMax: Int, to: DNSClient)
     /// Read the resolv.conf of the pod that has sent the request.
-    case readResolver(NameRequest)
+    case readResolver(DNSRequest)
     case forward(UpstreamAttempt)
     /// Report that the namespace of the pod with this address has exceeded a budget.
     case reportExcess(IPAddress)
@@ -65,22 +65,22 @@ public struct NameServer {
     case .received(let bytes, let client):
       if let namespace = client.namespace, !queries.tryAcquire(for: namespace, at: now) {
         effects.append(.count(.droppedQuery))
-        return reportExcess(of: client, at: now, into: &effects)
+        return reportRateLimitExceeded(of: client, at: now, into: &effects)
       }
-      guard let request = admit(bytes, from: client, into: &effects) else { return }
+      guard let request = admitQuery(bytes, from: client, into: &effects) else { return }
       if expansion.mayApply(to: request.question) { return effects.append(.readResolver(request)) }
-      advance(request, at: now, into: &effects)
+      continueResolving(request, at: now, into: &effects)
     case .resolverRead(var request, let resolver):
       let (name, client) = (request.question.name, request.client.endpoint.address)
-      request.search(expansion.steps(after: name, of: client, resolver: resolver, at: now))
-      advance(request, at: now, into: &effects)
+      request.setSearchNames(expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now))
+      continueResolving(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
-      guard let completed = forwarder.finish(attempt, outcome, at: now, into: &effects) else {
+      guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects) else {
         return
       }
       cache.insert(completed.answer, for: attempt.lookup, at: now)
       let answer = cache.answer(to: attempt.lookup, at: now) ?? completed.answer.withTTL(seconds: 0)
-      for request in completed.requests { advance(request, with: answer, at: now, into: &effects) }
+      for request in completed.requests { continueResolving(request, with: answer, at: now, into: &effects) }
     case .stubDomainAdded(let domain, let servers): forwarder.setUpstreams(servers, for: domain)
     case .upstreamsChanged(let addresses):
       forwarder.setUpstreams(addresses)
@@ -88,8 +88,8 @@ public struct NameServer {
     }
   }
 
-  private mutating func reportExcess(
-    of client: NameClient, at now: Instant, into effects: inout [Effect]
+  private mutating func reportRateLimitExceeded(
+    of client: DNSClient, at now: Instant, into effects: inout [Effect]
   ) {
     guard let namespace = client.namespace, reports.tryAcquire(for: namespace, at: now) else {
       return
@@ -98,14 +98,14 @@ public struct NameServer {
   }
 
   /// Parses and validates a query. Returns nil if it is ignored or rejected with an error response.
-  private mutating func admit(
-    _ bytes: Bytes, from client: NameClient, into effects: inout [Effect]
-  ) -> NameRequest? {
+  private mutating func admitQuery(
+    _ bytes: Bytes, from client: DNSClient, into effects: inout [Effect]
+  ) -> DNSRequest? {
     // Ignore responses. Otherwise, two servers could respond to each other forever.
     guard var query = DNSMessage(headerOf: bytes), !query.flags.contains(.response) else {
       return nil
     }
-    func reject(_ code: ResponseCode) -> NameRequest? {
+    func reject(_ code: ResponseCode) -> DNSRequest? {
       effects.append(.respond(query.response(Answer(code)), bytesMax: 512, to: client))
       return nil
     }
@@ -123,32 +123,32 @@ public struct NameServer {
       question.type != .axfr, question.type != .ixfr
     else { return reject(.refused) }
     guard query.edns?.version ?? 0 == 0 else { return reject(.badVersion) }
-    return NameRequest(query, question: question, from: client)
+    return DNSRequest(query, question: question, from: client)
   }
 
   /// Resolves a request until it is complete or must wait for an upstream.
-  private mutating func advance(
-    _ request: NameRequest, with forwarded: Answer? = nil, at now: Instant,
+  private mutating func continueResolving(
+    _ request: DNSRequest, with forwarded: Answer? = nil, at now: Instant,
     into effects: inout [Effect]
   ) {
     var request = request
-    var final = forwarded.flatMap { request.resolve($0) }
+    var final = forwarded.flatMap { request.applyResolvedAnswer($0) }
     while true {
-      if let final { return effects.append(request.response(final)) }
+      if let final { return effects.append(request.makeResponseEffect(final)) }
       if let zoneAnswer = zone.answer(request.lookup.question) {
-        final = request.resolve(fromZone: zoneAnswer)
+        final = request.applyAnswer(fromZone: zoneAnswer)
       } else if let cached = cache.answer(to: request.lookup, at: now) {
         effects.append(.count(.cacheHit))
-        final = request.resolve(cached)
+        final = request.applyResolvedAnswer(cached)
       } else {
         effects.append(.count(.cacheMiss))
         if !forwarder.hasCapacity(for: request) {
           effects.append(.count(.overload))
-          reportExcess(of: request.client, at: now, into: &effects)
+          reportRateLimitExceeded(of: request.client, at: now, into: &effects)
         } else if forwarder.forward(request, at: now, into: &effects) {
           return
         }
-        final = request.resolve(Answer(.serverFailure))
+        final = request.applyResolvedAnswer(Answer(.serverFailure))
       }
     }
   }

@@ -15,9 +15,9 @@ import DNS
 /// - The query is not a later step of a search that the pod has already started.
 struct SearchExpansion {
   private let domain: DomainName
-  private var laterSteps = ExpiringMap<Step, Void>(weightMax: stepsMax)
+  private var laterSteps = ExpiringMap<SearchStep, Void>(weightMax: stepsMax)
 
-  private struct Step: Hashable {
+  private struct SearchStep: Hashable {
     let client: IPAddress
     let name: DomainName
   }
@@ -41,7 +41,7 @@ struct SearchExpansion {
 
   /// Returns the names that the client would try after `name`, or an empty list if that is
   /// uncertain.
-  mutating func steps(
+  mutating func remainingSearchNames(
     after name: DomainName, of client: IPAddress, resolver: ResolverConfiguration, at now: Instant
   ) -> [DomainName] {
     guard let first = resolver.searches.first.flatMap({ DomainName($0) }),
@@ -52,11 +52,11 @@ struct SearchExpansion {
     // In the namespace `br`, the second step for `www.shop.com.br` looks like the first one for
     // `www.shop.com`.
     for step in steps where step.relativeName(in: first) != nil {
-      laterSteps.insert((), for: Step(client: client, name: step), until: now + Self.searchTimeMax)
+      laterSteps.insert((), for: SearchStep(client: client, name: step), until: now + Self.searchTimeMax)
     }
     // C libraries handle invalid names in a search list differently.
     guard steps.count == resolver.searches.count, stem.labels.count <= resolver.dotsThreshold,
-      laterSteps.entry(for: Step(client: client, name: name), at: now) == nil
+      laterSteps.entry(for: SearchStep(client: client, name: name), at: now) == nil
     else { return [] }
     return steps
   }

@@ -24,7 +24,7 @@ public struct BackendChecks: Sendable {
   public init() {}
 
   /// Returns the endpoints to test now. `statistics` is the response to `command`.
-  public mutating func targets(statistics: String, endpoints: BackendEndpoints)
+  public mutating func endpointsToCheck(statistics: String, endpoints: BackendEndpoints)
     -> [IngressRoute.Backend: [IPEndpoint]]
   {
     let earlier = exchange(&errors, with: [:])
@@ -49,7 +49,7 @@ public struct BackendChecks: Sendable {
   }
 
   /// Records a round. Each tested endpoint has the reason for its failure, or nil.
-  public mutating func record(_ results: [IngressRoute.Backend: [(IPEndpoint, String?)]]) {
+  public mutating func recordResults(_ results: [IngressRoute.Backend: [(IPEndpoint, String?)]]) {
     let earlier = exchange(&failures, with: [:])
     for (backend, tests) in results where tests.allSatisfy({ $1 != nil }) {
       guard case (let endpoint, let reason?)? = tests.first else { continue }
@@ -58,13 +58,13 @@ public struct BackendChecks: Sendable {
     }
   }
 
-  public func problems(nodeOf: (ServiceName, IPAddress) -> String?) -> [Problem] {
+  public func unreachableBackendProblems(nodeOf: (ServiceName, IPAddress) -> String?) -> [OperationalProblem] {
     failures.filter { $1.count >= Self.failuresMin }.map { backend, failure in
       let service = backend.service
       let node = nodeOf(service, failure.endpoint.address).map { " on \($0)" } ?? ""
-      return Problem(
+      return OperationalProblem(
         .ingressBackend,
-        subject: Problem.subject("service", namespace: service.namespace, name: service.name),
+        subject: OperationalProblem.objectSubject("service", namespace: service.namespace, name: service.name),
         "the Ingress proxy cannot connect to the ready endpoints of the Service \(service), such "
           + "as \(failure.endpoint)\(node): \(failure.reason)",
         fix: "check that the pods listen on that port, and that no NetworkPolicy or firewall rule"

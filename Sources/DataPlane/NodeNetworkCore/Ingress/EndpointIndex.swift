@@ -61,6 +61,6 @@ struct EndpointIndex: Sendable {
       return Dictionary(usable.map { ($0.server, 1) }, uniquingKeysWith: max)
     }
     let groups = Dictionary(grouping: usable, by: \.group)
-    return weights.spread(over: groups.mapValues { Set($0.map(\.server)) })
+    return weights.endpointWeights(over: groups.mapValues { Set($0.map(\.server)) })
   }
 }

@@ -197,7 +197,7 @@ public struct HAProxyFiles {
       """
     return [defaults]
       + table.backends.map(table.servers).sorted { $0.name < $1.name }.map {
-        $0.section(with: endpoints[$0.backend] ?? [:])
+        $0.backendSection(with: endpoints[$0.backend] ?? [:])
       }
   }
 

@@ -17,7 +17,7 @@ public struct IngressCore: Core, Sendable {
   private var store: IngressStoreSync
   /// The records to serve. They are older than the store's while a namespace waits for its budget.
   private var accepted: (records: [String: IngressRecord], revision: Int64) = ([:], 0)
-  private var reloads = RateBudget(interval: .seconds(5), burst: 32)
+  private var reloads = NamespaceRateLimiter(interval: .seconds(5), burst: 32)
   private var endpoints = EndpointIndex()
   /// The revision of the last batch; nil before the first.
   private var networkRevision: Int64?
@@ -37,7 +37,7 @@ public struct IngressCore: Core, Sendable {
     case start
     case tick
     case store(StoreEvent)
-    case batch(NetworkBatch)
+    case batch(NetworkChangeBatch)
     case served(faults: [String: [IngressFault]])
     case failed(reason: String)
     /// The newest haproxy process has exited.
@@ -71,7 +71,7 @@ public struct IngressCore: Core, Sendable {
     endpoints.node(of: address, in: service)
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     if store.revision != accepted.revision, inFlight == nil { acceptChanges(now: now, &effects) }
@@ -98,7 +98,7 @@ public struct IngressCore: Core, Sendable {
       }),
       let delay = namespaces.map({ reloads.delay(of: $0, at: now) }).min()
     {
-      for name in store.changedNames { report(.reloadOverload, for: name, now: now) }
+      for name in store.changedNames { reportOverload(.reloadOverload, for: name, now: now) }
       return effects.append(.wake(now + delay))
     }
     (accepted, store.changedNames, due) = ((store.records, store.revision), [], now)
@@ -118,7 +118,7 @@ public struct IngressCore: Core, Sendable {
       finishUpdate(&effects)
       store.report?.faults = faults
       if faults.values.joined().contains(where: { $0.reason == .portUnavailable }) {
-        setDue(by: now + Self.portRetryInterval)
+        scheduleUpdate(by: now + Self.portRetryInterval)
       }
     case .failed(let reason):
       if reason != store.report?.failure {
@@ -128,23 +128,23 @@ public struct IngressCore: Core, Sendable {
       }
       failures += 1
       let delay = Backoff.ofCalls.delay(afterFailures: failures, random: &random)
-      setDue(by: now + delay)
+      scheduleUpdate(by: now + delay)
       finishUpdate(&effects)
       store.report?.failure = reason
-    case .exited: setDue(by: now + Self.restartDelay)
-    case .overloaded(let record, let fault): report(fault, for: record, now: now)
+    case .exited: scheduleUpdate(by: now + Self.restartDelay)
+    case .overloaded(let record, let fault): reportOverload(fault, for: record, now: now)
     }
   }
 
-  private mutating func report(_ overload: IngressFault, for record: String, now: Instant) {
+  private mutating func reportOverload(_ overload: IngressFault, for record: String, now: Instant) {
     guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
     else { return }
     store.report?.faults[record, default: []].insert(overload, at: 0)
     // The next update replaces the report, which clears the fault.
-    setDue(by: now + Self.overloadReportDuration)
+    scheduleUpdate(by: now + Self.overloadReportDuration)
   }
 
-  private mutating func setDue(by time: Instant) { due = min(due ?? time, time) }
+  private mutating func scheduleUpdate(by time: Instant) { due = min(due ?? time, time) }
 
   private mutating func finishUpdate(_ effects: inout [Effect]) {
     guard let update = inFlight.take() else { preconditionFailure("no order") }

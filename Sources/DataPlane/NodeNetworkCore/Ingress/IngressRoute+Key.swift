@@ -9,9 +9,9 @@ extension IngressRoute {
   ///     Exact /docs               /docs/?    is longer, and no path has a question mark
   var key: String {
     switch match {
-    case .exact(let path): return Self.encoded(path) + "/?"
+    case .exact(let path): return Self.percentEncoded(path) + "/?"
     case .prefix(let path):
-      var stem = Self.encoded(path)
+      var stem = Self.percentEncoded(path)
       while stem.last == "/" { stem.removeLast() }
       return stem + "/"
     case .pattern(let text): return "~" + text
@@ -37,7 +37,7 @@ extension IngressRoute {
   }
 
   /// Encodes a path as browsers send it (WHATWG URL, "path percent-encode set").
-  private static func encoded(_ path: String) -> String {
+  private static func percentEncoded(_ path: String) -> String {
     path.utf8.map { byte in
       (0x21...0x7E).contains(byte) && !"\"#<>?`{}".utf8.contains(byte)
         ? String(UnicodeScalar(byte)) : "%" + Hex.encode(Bytes([byte])).uppercased()

@@ -13,7 +13,7 @@ struct IngressStoreSync: Sendable {
   var changedNames: Set<String> = []
   /// The status report to write. Nil if the node has no records.
   var report: IngressReport?
-  private var feed: PrefixFeed
+  private var feed: PrefixWatcher
   private let reportKey: Bytes
   private var writeState = WriteState.idle(written: nil)
 
@@ -26,7 +26,7 @@ struct IngressStoreSync: Sendable {
   private static let retryDelay = Duration.seconds(1)
 
   init(node: String, entropy: UInt64) {
-    feed = PrefixFeed(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
+    feed = PrefixWatcher(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
     reportKey = Bytes("/nodes/\(node)/actual/ingress")
   }
 
@@ -54,7 +54,7 @@ struct IngressStoreSync: Sendable {
     updateRecords(nil, now: now, &effects)
     if case .backingOff(let until) = writeState, until <= now { writeState = .idle(written: nil) }
     guard case .idle(let written) = writeState, let report, report != written else { return }
-    let call = feed.nextCall()
+    let call = feed.nextCallID()
     writeState = .inFlight(call, report)
     let put = PutRequest(key: reportKey, value: Bytes(JSONValue.object(report.json).text()))
     let request = TxnRequest(success: [RequestOp(request: .put(put))])

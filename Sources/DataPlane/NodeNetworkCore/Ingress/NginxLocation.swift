@@ -21,12 +21,12 @@ struct NginxLocation: Equatable {
 
   /// Returns the locations of one host's rules, in the order in which they are tried. `entries`
   /// must begin with the oldest.
-  static func all(of entries: [RouteTable.Entry]) -> [NginxLocation] {
+  static func locations(of entries: [RouteTable.Entry]) -> [NginxLocation] {
     let usesRegex = entries.contains { $0.route.makesHostRegex }
     let exactPaths = Set(entries.map(\.route.match))
     var ranked: [(rank: (Int, ExactString, Int), location: NginxLocation)] = []
     for entry in entries {
-      let (written, blocks) = blocks(of: entry.route, beside: exactPaths)
+      let (written, blocks) = locationBlocks(of: entry.route, beside: exactPaths)
       for (kind, path) in blocks {
         let location = NginxLocation(
           owner: entry.owner, host: entry.route.host,
@@ -40,7 +40,7 @@ struct NginxLocation: Equatable {
     return ranked.sorted { $0.rank > $1.rank }.map(\.location)
   }
 
-  private static func blocks(of route: IngressRoute, beside others: Set<IngressRoute.Match>)
+  private static func locationBlocks(of route: IngressRoute, beside others: Set<IngressRoute.Match>)
     -> (written: String, blocks: [(Kind, String)])
   {
     switch route.match {

@@ -4,14 +4,14 @@ public import NetworkModel
 /// The password checks that wait for the one thread that computes hashes. The namespace that has
 /// used the least time goes next, so a check waits for at most one check of each other namespace.
 public struct PasswordQueue<Client> {
-  private var namespaces: [String: Namespace] = [:]
+  private var namespaces: [String: NamespaceQueue] = [:]
   /// The clients of each check that is waiting or running. Equal checks are computed once.
-  private var clients: [Check: [Client]] = [:]
-  private var running: Check?
+  private var clients: [PasswordCheck: [Client]] = [:]
+  private var running: PasswordCheck?
   /// The `start` of the check that ran last. An idle namespace does not accumulate credit.
   private var time = 0
 
-  public struct Check: Hashable, Sendable {
+  public struct PasswordCheck: Hashable, Sendable {
     public let namespace: String
     public let hash: PasswordHash
     public let password: Bytes
@@ -23,8 +23,8 @@ public struct PasswordQueue<Client> {
     fileprivate var cost: Int { max(1, hash.cost) }
   }
 
-  private struct Namespace {
-    var waiting: [Check] = []
+  private struct NamespaceQueue {
+    var waiting: [PasswordCheck] = []
     var clientCount = 0
     /// The virtual time, in milliseconds, at which its next check is due.
     var start = 0
@@ -36,8 +36,8 @@ public struct PasswordQueue<Client> {
   public init() {}
 
   /// Returns false if too many checks of the namespace are waiting.
-  public mutating func add(_ check: Check, for client: Client) -> Bool {
-    var namespace = namespaces[check.namespace] ?? Namespace(start: time)
+  public mutating func add(_ check: PasswordCheck, for client: Client) -> Bool {
+    var namespace = namespaces[check.namespace] ?? NamespaceQueue(start: time)
     let isNew = clients[check] == nil
     guard namespace.clientCount < Self.clientsMax,
       !isNew || namespace.waiting.reduce(0, { $0 + $1.cost }) < Self.waitMillisecondsMax
@@ -50,7 +50,7 @@ public struct PasswordQueue<Client> {
   }
 
   /// Returns the check to compute now, or nil if one is running or none is waiting.
-  public mutating func startNext() -> Check? {
+  public mutating func startNext() -> PasswordCheck? {
     let candidates = namespaces.filter { !$0.value.waiting.isEmpty }
     guard running == nil,
       var next = candidates.min(by: { ($0.value.start, $0.key) < ($1.value.start, $1.key) })?.value
@@ -63,7 +63,7 @@ public struct PasswordQueue<Client> {
   }
 
   /// Ends the running check, and returns its clients.
-  public mutating func finish() -> [Client] {
+  public mutating func finishRunningCheck() -> [Client] {
     guard let check = running.take(), let waiting = clients.removeValue(forKey: check) else {
       return []
     }

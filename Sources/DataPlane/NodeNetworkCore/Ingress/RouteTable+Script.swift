@@ -5,15 +5,15 @@ extension RouteTable {
   /// The content of `data.lua`, which the scripts read.
   var scriptData: JSONValue {
     let members = owners.sorted { $0.key < $1.key }.map {
-      JSONObject.Member(name: $0, value: data(of: $1, named: $0))
+      JSONObject.Member(name: $0, value: scriptJSON(of: $1, named: $0))
     }
     return [
-      "owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(data)),
+      "owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(scriptJSON)),
       "locations": .array(locations.map(\.json)),
     ]
   }
 
-  private func data(of owner: Owner, named name: String) -> JSONValue {
+  private func scriptJSON(of owner: OwnerSettings, named name: String) -> JSONValue {
     let policy = owner.policy
     let users = policy.users.sorted { $0.key < $1.key }.map {
       JSONObject.Member(name: $0, value: .string($1.text))
@@ -30,7 +30,7 @@ extension RouteTable {
     ]
   }
 
-  private func data(of entry: Entry) -> JSONValue {
+  private func scriptJSON(of entry: Entry) -> JSONValue {
     let route = entry.route
     let targets: [JSONValue] = route.targets.map {
       [

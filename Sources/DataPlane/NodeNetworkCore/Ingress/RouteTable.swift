@@ -4,8 +4,8 @@ import Objects
 
 /// The merged records of one node. haproxy is reloaded only when this value changes.
 public struct RouteTable: Equatable, Sendable {
-  let ports: IngressRecord.Ports
-  private(set) var owners: [String: Owner] = [:]
+  let ports: IngressRecord.ListenPorts
+  private(set) var owners: [String: OwnerSettings] = [:]
   /// The routes, in their order of precedence within a host.
   private(set) var entries: [Entry] = []
   /// The locations of the hosts that have a restricted or blocked rule.
@@ -17,7 +17,7 @@ public struct RouteTable: Equatable, Sendable {
   private var additionalListeners: [IngressListener: [String]] = [:]
 
   /// The settings of the record that a route belongs to.
-  struct Owner: Equatable {
+  struct OwnerSettings: Equatable {
     let policy: IngressPolicy
     let redirectsToHTTPS: Bool
   }
@@ -37,7 +37,7 @@ public struct RouteTable: Equatable, Sendable {
   }
 
   /// The requests for which only one route can apply.
-  private struct Claim: Hashable {
+  private struct RouteMatchKey: Hashable {
     let host: String
     let key: String
     let listener: String?
@@ -58,26 +58,26 @@ public struct RouteTable: Equatable, Sendable {
     let ranked = records.sorted {
       ($0.value.createRevision, $0.key) < ($1.value.createRevision, $1.key)
     }
-    ports = ranked.first?.value.ports ?? IngressRecord.Ports()
-    var claims: [Claim: Entry] = [:]
+    ports = ranked.first?.value.ports ?? IngressRecord.ListenPorts()
+    var claims: [RouteMatchKey: Entry] = [:]
     var ingressRules: [String: [Entry]] = [:]
     var certificateScopes: [String: HostScope] = [:]
     for (name, record) in ranked {
-      owners[name] = Owner(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
-      var found = record.policy.upstream.certificates.flatMap { add($0, certificateStatuses[$0]) }
+      owners[name] = OwnerSettings(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
+      var found = record.policy.upstream.certificates.flatMap { addCertificate($0, certificateStatuses[$0]) }
       let canConnect = found.isEmpty
-      for listener in record.listeners { found += add(listener, of: name) }
+      for listener in record.listeners { found += addListener(listener, of: name) }
       for var route in record.routes {
         if !canConnect { route.targets = [] }
         let entry = Entry(route, of: name, policy: record.policy)
         if route.listener == nil, !route.isChallenge {
           ingressRules[route.host, default: []].append(entry)
         }
-        found += add(entry, claims: &claims)
+        found += addRoute(entry, claims: &claims)
       }
       for certificate in record.certificates {
         let unclaimed = certificate.hosts.filter { certificates[$0] == nil }
-        found += add(certificate, certificateStatuses[certificate])
+        found += addCertificate(certificate, certificateStatuses[certificate])
         for host in unclaimed { certificateScopes[host] = record.policy.scope }
       }
       if !found.isEmpty { faults[name] = found }
@@ -85,7 +85,7 @@ public struct RouteTable: Equatable, Sendable {
     for (_, rules) in ingressRules.sorted(by: { $0.key < $1.key })
     where rules.contains(where: { $0.isBlocked || owners[$0.owner]?.policy.restrictsAccess == true }
     ) {
-      locations += NginxLocation.all(of: rules)
+      locations += NginxLocation.locations(of: rules)
     }
     restrictCertificates(within: certificateScopes)
     // The oldest default backend also serves other hosts, after any that is meant for every host.
@@ -99,9 +99,9 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func add(_ entry: Entry, claims: inout [Claim: Entry]) -> [IngressFault] {
+  private mutating func addRoute(_ entry: Entry, claims: inout [RouteMatchKey: Entry]) -> [IngressFault] {
     let route = entry.route
-    let claim = Claim(
+    let claim = RouteMatchKey(
       host: route.host, key: route.key, listener: route.listener.map(name),
       conditions: Set(route.conditions))
     guard !route.isChallenge, !route.blocksHost, let first = claims[claim] else {
@@ -112,7 +112,7 @@ public struct RouteTable: Equatable, Sendable {
     let isSame =
       first.route.targets == route.targets && first.route.filters == route.filters
       && owners[first.owner] == owners[entry.owner]
-    guard route.listener != nil else { return isSame ? [] : [.alreadySet(route.title)] }
+    guard route.listener != nil else { return isSame ? [] : [.alreadySetConflict(route.title)] }
     // Gateway API allows overlapping routes within a Gateway, and defines their precedence.
     entries.append(entry)
     guard !isSame, first.route.gateway != route.gateway else { return [] }
@@ -131,12 +131,12 @@ public struct RouteTable: Equatable, Sendable {
     for host in Set(reserved + entries.map(\.route.host)) where claimed[host] == nil {
       let candidates = ["*" + String(host.drop { $0 != "." }), ""].filter { claimed[$0] != nil }
       let allowed = candidates.first { scopes[$0]?.contains(host) != false }
-      guard allowed != candidates.first, IngressRoute.isHost(host) else { continue }
+      guard allowed != candidates.first, IngressRoute.isValidHost(host) else { continue }
       certificates[host] = allowed.flatMap { claimed[$0] } ?? HAProxyFiles.fallbackCertificate
     }
   }
 
-  private mutating func add(_ certificate: IngressRecord.Certificate, _ status: CertificateStatus?)
+  private mutating func addCertificate(_ certificate: IngressRecord.Certificate, _ status: CertificateStatus?)
     -> [IngressFault]
   {
     switch status {
@@ -149,7 +149,7 @@ public struct RouteTable: Equatable, Sendable {
         certificates[host] = file
       }
       return certificate.hosts.filter { certificates[$0] != file }
-        .map { .alreadySet("the certificate for \($0.isEmpty ? "*" : $0)") }
+        .map { .alreadySetConflict("the certificate for \($0.isEmpty ? "*" : $0)") }
     }
   }
 
@@ -173,7 +173,7 @@ public struct RouteTable: Equatable, Sendable {
     listener.isStandard || defaultListeners.contains(listener) ? listener.scheme : "\(listener)"
   }
 
-  private mutating func add(_ listener: IngressListener, of record: String) -> [IngressFault] {
+  private mutating func addListener(_ listener: IngressListener, of record: String) -> [IngressFault] {
     guard name(of: listener) != listener.scheme else { return [] }
     let other = IngressListener(port: listener.port, usesTLS: !listener.usesTLS)
     guard additionalListeners[other] == nil, !defaultListeners.contains(other) else {
@@ -226,7 +226,7 @@ public struct RouteTable: Equatable, Sendable {
 }
 
 extension IngressFault {
-  fileprivate static func alreadySet(_ claim: String) -> IngressFault {
+  fileprivate static func alreadySetConflict(_ claim: String) -> IngressFault {
     IngressFault(
       .conflict, "an older Ingress or Gateway, or an earlier entry, already sets \(claim)")
   }

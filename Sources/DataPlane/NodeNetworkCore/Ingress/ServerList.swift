@@ -6,7 +6,7 @@ import Objects
 /// change them while it runs (management.txt, section 9.3).
 public struct ServerList {
   let backend: IngressRoute.Backend
-  let settings: IngressPolicy.Upstream
+  let settings: IngressPolicy.UpstreamSettings
   let authorityFile: String?
   let clientFile: String?
 
@@ -15,28 +15,28 @@ public struct ServerList {
   /// The command whose response is the `listing` parameter of the methods below.
   public var listCommand: String { "show servers state \(name)" }
 
-  func section(with endpoints: [IPEndpoint: Int]) -> String {
+  func backendSection(with endpoints: [IPEndpoint: Int]) -> String {
     var lines = ["backend \(name) from services"]
     if let seconds = settings.connectSeconds { lines.append("timeout connect \(seconds)s") }
     if settings.limitsBody { lines.append("filter lua.body_limit") }
     if settings.isSticky {
       lines.append("use-server %[var(txn.server)] if { var(txn.server) -m found }")
     }
-    lines += distinct(endpoints).map { "server \(definition(of: $0, weight: $1))" }
+    lines += sortedUniqueEndpoints(endpoints).map { "server \(serverDefinition(of: $0, weight: $1))" }
     return lines.joined(separator: "\n  ")
   }
 
   /// Returns the commands that update the servers. New servers are added first, so that the backend
   /// is never empty. haproxy does not delete a server that has connections; it stays disabled until
   /// a later change.
-  public func commands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
-    var existing = Self.servers(in: listing)
+  public func updateCommands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
+    var existing = Self.parseServers(in: listing)
     var commands: [String] = []
-    for (endpoint, weight) in distinct(endpoints) {
-      let server = name(of: endpoint)
+    for (endpoint, weight) in sortedUniqueEndpoints(endpoints) {
+      let server = serverName(of: endpoint)
       let state = existing.removeValue(forKey: server)
       if state == nil {
-        commands.append("add server \(name)/\(definition(of: endpoint, weight: weight))")
+        commands.append("add server \(name)/\(serverDefinition(of: endpoint, weight: weight))")
       } else if state?.weight != weight {
         commands.append("set weight \(name)/\(server) \(weight)")
       }
@@ -50,35 +50,35 @@ public struct ServerList {
 
   /// Returns whether exactly these endpoints are enabled in the listing, with these weights.
   public func matches(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
-    let enabled = Self.servers(in: listing).filter(\.value.isEnabled)
-    let endpoints = distinct(endpoints)
+    let enabled = Self.parseServers(in: listing).filter(\.value.isEnabled)
+    let endpoints = sortedUniqueEndpoints(endpoints)
     return enabled.count == endpoints.count
-      && endpoints.allSatisfy { enabled[name(of: $0)]?.weight == $1 }
+      && endpoints.allSatisfy { enabled[serverName(of: $0)]?.weight == $1 }
   }
 
   /// The fourth column has a server's name, the seventh the reasons for which it is in maintenance,
   /// and the eighth its weight.
-  private static func servers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)] {
+  private static func parseServers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)] {
     let rows = listing.split(byte: "\n").map { $0.split(byte: " ") }
       .filter { $0.count > 7 && Int($0[0]) != nil }
     return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
   }
 
   /// The name of a server. With session affinity it is the cookie's value, and so it is a hash.
-  private func name(of endpoint: IPEndpoint) -> String {
+  private func serverName(of endpoint: IPEndpoint) -> String {
     let plain = "\(endpoint.address)_\(endpoint.port)"
     guard settings.isSticky else { return plain }
     var random = PRNG(seed: UInt64(CRC32C.checksum(Bytes(name + plain))))
-    return Hex.digits(random.next())
+    return Hex.zeroPadded(random.next())
   }
 
   /// Sorts the endpoints, and drops hash collisions, which would keep haproxy from starting.
-  private func distinct(_ endpoints: [IPEndpoint: Int]) -> [(key: IPEndpoint, value: Int)] {
+  private func sortedUniqueEndpoints(_ endpoints: [IPEndpoint: Int]) -> [(key: IPEndpoint, value: Int)] {
     var names: Set<String> = []
-    return endpoints.sorted(by: <).filter { names.insert(name(of: $0.key)).inserted }
+    return endpoints.sorted(by: <).filter { names.insert(serverName(of: $0.key)).inserted }
   }
 
-  private func definition(of endpoint: IPEndpoint, weight: Int) -> String {
+  private func serverDefinition(of endpoint: IPEndpoint, weight: Int) -> String {
     let verification = authorityFile.map { "required ca-file \($0)" } ?? "none"
     let tls =
       " ssl sni var(txn.sni) verify \(verification)" + (clientFile.map { " crt \($0)" } ?? "")
@@ -91,7 +91,7 @@ public struct ServerList {
       }
     // A server that is added by a command lacks these defaults, and would reuse no connection.
     let pooling = "pool-max-conn -1 pool-purge-delay 5s"
-    return "\(name(of: endpoint)) \(endpoint) weight \(weight) \(pooling)\(options)"
+    return "\(serverName(of: endpoint)) \(endpoint) weight \(weight) \(pooling)\(options)"
   }
 }
 

@@ -8,12 +8,12 @@ public import NetworkModel
 /// The addresses are never assigned to a device. The proxy's rules handle the packets for Service
 /// ports, and the host's own servers are unreachable at these addresses. A killed or hung process
 /// stops responding and leaves no state in the kernel.
-public struct Announcer: Core, Sendable {
+public struct LoadBalancerAnnouncer: Core, Sendable {
   private let node: String
   private var links: [Link] = []
   private var records: [IPAddress: BalancerRecord] = [:]
   /// The addresses for which this node is listed, in order.
-  private var bindings: [Binding] = []
+  private var bindings: [AddressBinding] = []
   private var elections: [IPAddress: AnnouncerElection] = [:]
   private var reporter: LeasedReporter<BalancerReport>
   private var lastStoreContact: Instant?
@@ -40,7 +40,7 @@ public struct Announcer: Core, Sendable {
   }
 
   /// An address, and the link on which neighbors resolve it.
-  public struct Binding: Hashable, Sendable {
+  public struct AddressBinding: Hashable, Sendable {
     public let address: IPAddress
     public let link: Link
   }
@@ -58,7 +58,7 @@ public struct Announcer: Core, Sendable {
 
   public enum Effect: Hashable, Sendable {
     /// Listen for heartbeats and neighbor requests for exactly these addresses.
-    case listen([Binding])
+    case listen([AddressBinding])
     case send(EthernetFrame, link: UInt32)
     case store(StoreEffect)
     case wake(Instant)
@@ -67,11 +67,11 @@ public struct Announcer: Core, Sendable {
 
   public init(node: String, entropy: UInt64) {
     self.node = node
-    reporter = LeasedReporter(BalancerReport(), at: BalancerReport.key(node))
+    reporter = LeasedReporter(BalancerReport(), at: BalancerReport.storeKey(node))
     random = PRNG(seed: entropy)
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     let isTick = tickDue ?? now <= now
     if isTick {
@@ -79,10 +79,10 @@ public struct Announcer: Core, Sendable {
       for binding in bindings { elections[binding.address]?.tick() }
     }
     for event in events { handle(event, now: now, &effects) }
-    let hasChanged = decide(now: now, &effects)
+    let hasChanged = updateElections(now: now, &effects)
     if isTick || hasChanged { sendHeartbeats(&effects) }
     // Respond last, because a heartbeat in this step may have made the node release an address.
-    for case .frame(let frame, let link) in events { respond(frame, on: link, &effects) }
+    for case .frame(let frame, let link) in events { respondToNeighbourRequest(frame, on: link, &effects) }
     if let call = reporter.nextCall(now: now) {
       calls += 1
       effects.append(.store(.call(StoreCallID(calls), call)))
@@ -118,7 +118,7 @@ public struct Announcer: Core, Sendable {
     (bindings, elections) = ([], [:])
     for (address, record) in records.sorted(by: { $0.key < $1.key }) {
       guard record.nodes.contains(node), let link = link(for: address) else { continue }
-      bindings.append(Binding(address: address, link: link))
+      bindings.append(AddressBinding(address: address, link: link))
       elections[address] =
         previous.watches[address] ?? AnnouncerElection(node: node, record: record)
       elections[address]?.record = record
@@ -133,9 +133,9 @@ public struct Announcer: Core, Sendable {
   }
 
   /// Updates the elections, and returns whether an address was acquired or released.
-  private mutating func decide(now: Instant, _ effects: inout [Effect]) -> Bool {
+  private mutating func updateElections(now: Instant, _ effects: inout [Effect]) -> Bool {
     let hasStore = lastStoreContact.map { now - $0 < Self.storeTimeout } ?? false
-    for binding in bindings { elections[binding.address]?.decide(hasStore: hasStore) }
+    for binding in bindings { elections[binding.address]?.updateOwnership(hasStore: hasStore) }
     let held = elections.compactMapValues(\.heldSince)
     guard held != reporter.report.held else { return false }
     for address in Set(held.keys).symmetricDifference(reporter.report.held.keys).sorted() {
@@ -164,7 +164,7 @@ public struct Announcer: Core, Sendable {
     }
   }
 
-  private func respond(_ frame: EthernetFrame, on index: UInt32, _ effects: inout [Effect]) {
+  private func respondToNeighbourRequest(_ frame: EthernetFrame, on index: UInt32, _ effects: inout [Effect]) {
     guard let request = NeighbourRequest(frame), elections[request.address]?.isHolder == true,
       let link = link(for: request.address), link.index == index,
       // A bridge may send the host's own request back to it.

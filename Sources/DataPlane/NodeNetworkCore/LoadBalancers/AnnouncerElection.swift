@@ -83,7 +83,7 @@ struct AnnouncerElection: Sendable {
   }
 
   /// Acquires or releases the address, based on the received heartbeats.
-  mutating func decide(hasStore: Bool) {
+  mutating func updateOwnership(hasStore: Bool) {
     let needsWitness = !mayHoldAlone(hasStore: hasStore)
     if needsWitness, ticksSinceHeartbeat.isEmpty {
       // This node may be partitioned, so missing heartbeats prove nothing about other nodes.

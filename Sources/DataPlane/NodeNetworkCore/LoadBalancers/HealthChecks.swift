@@ -5,7 +5,7 @@ public import Objects
 
 /// Computes the response of each `healthCheckNodePort`. An external load balancer uses that port to
 /// check whether this node has endpoints of a Service whose `externalTrafficPolicy` is `Local`.
-public struct HealthChecks: Sendable {
+public struct NodePortHealthChecks: Sendable {
   public private(set) var ports: [ServiceName: UInt16] = [:]
   /// This node's ready endpoints, by Service and slice.
   private var local: [ServiceName: [String: [IPAddress]]] = [:]
@@ -38,7 +38,7 @@ public struct HealthChecks: Sendable {
   }
 
   /// Returns the response body, in kube-proxy's format.
-  public func page(of service: ServiceName, isProxyReady: Bool) -> JSONValue {
+  public func responseBody(of service: ServiceName, isProxyReady: Bool) -> JSONValue {
     [
       "service": ["namespace": .string(service.namespace), "name": .string(service.name)],
       "localEndpoints": .number(JSONNumber(Int64(endpointCount(of: service)))),

@@ -27,7 +27,7 @@ public struct NeighbourRequest: Equatable, Sendable {
   }
 
   /// Returns the solicited-node multicast group of an address (RFC 4291 section 2.7.1).
-  public static func group(for address: IPv6Address) -> IPv6Address {
+  public static func solicitedNodeGroup(for address: IPv6Address) -> IPv6Address {
     IPv6Address(high: 0xFF02 << 48, low: 0x1_FF00_0000 | address.low & 0xFF_FFFF)
   }
 

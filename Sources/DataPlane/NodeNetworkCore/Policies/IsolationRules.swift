@@ -24,24 +24,24 @@ enum IsolationRules {
   /// find its gateway. Hosts discard those that a router has forwarded (RFC 4861 section 7.1).
   private static let neighbourDiscovery: [NFTRule] = [135, 136].map { [.icmpType($0), .accept] }
 
-  static func isolated(_ direction: NetworkPolicy.Direction) -> NFTSet {
+  static func isolatedPodSet(_ direction: NetworkPolicy.Direction) -> NFTSet {
     NFTSet("isolated-\(direction.rawValue)", key: [direction.subject])
   }
 
   static func layout(_ policies: [PolicyRules], family: IPFamily) -> NFTLayout {
     var layout = NFTLayout(
-      sets: [hairpin, isolated(.ingress), isolated(.egress)],
+      sets: [hairpin, isolatedPodSet(.ingress), isolatedPodSet(.egress)],
       chains: [
-        hook("leaving", .egress, .filter(.postrouting, priority: egressPriority)),
-        hook("to-node", .egress, .filter(.input, priority: inputAfterServices)),
-        hook("entering", .ingress, .filter(.postrouting, priority: ingressPriority)),
+        makeHookChain("leaving", .egress, .filter(.postrouting, priority: egressPriority)),
+        makeHookChain("to-node", .egress, .filter(.input, priority: inputAfterServices)),
+        makeHookChain("entering", .ingress, .filter(.postrouting, priority: ingressPriority)),
       ])
     for direction in NetworkPolicy.Direction.allCases {
       // A pod's own node must always get through, for probes.
       var rules: [NFTRule] = direction == .ingress ? [[.sourceIsLocal, .accept]] : []
       if family == .v6 { rules += neighbourDiscovery }
       rules.append([.isMember(hairpin.key, in: hairpin), .accept])
-      rules += policies.compactMap { $0.entry(direction) }
+      rules += policies.compactMap { $0.entryRule(direction) }
       layout.chains.append(NFTChain(direction.rawValue, rules: rules + [[.drop]]))
     }
     var ports: Set<NFTSet> = []
@@ -53,10 +53,10 @@ enum IsolationRules {
     return layout
   }
 
-  private static func hook(
-    _ name: String, _ direction: NetworkPolicy.Direction, _ entry: NFTChain.Entry
+  private static func makeHookChain(
+    _ name: String, _ direction: NetworkPolicy.Direction, _ entry: NFTChain.EntryPoint
   ) -> NFTChain {
-    let set = isolated(direction)
+    let set = isolatedPodSet(direction)
     return NFTChain(
       name, entry,
       rules: [

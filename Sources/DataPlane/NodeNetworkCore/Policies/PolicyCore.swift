@@ -17,7 +17,7 @@ import NetworkModel
 /// cache is used instead of the list.
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
-  private var writers = IPFamily.allCases.map(TableWriter.init)
+  private var writers = IPFamily.allCases.map(PolicyTableWriter.init)
   private var pods: [String: LocalPodState] = [:]
   /// The pods that are waiting for `admit`, in arrival order.
   private var waiting: [String] = []
@@ -44,7 +44,7 @@ public struct PolicyCore: Core, Sendable {
     case addressesChanged(uid: String, [IPAddress])
     /// A pod was assigned these addresses, and is waiting for `admit`.
     case attached(uid: String, [IPAddress])
-    case done([IPFamily: Outcome])
+    case done([IPFamily: KernelCommandOutcome])
   }
 
   public enum Effect: Sendable {
@@ -53,14 +53,14 @@ public struct PolicyCore: Core, Sendable {
     /// cache never allows what the kernel has already denied.
     case save(Bytes?)
     /// Write to the kernel. The caller responds with `done`.
-    case write([IPFamily: Command])
+    case write([IPFamily: KernelCommand])
     /// The pod may start, unless a reason is given why its policies cannot be enforced.
     case admit(uid: String, rejection: String?)
     case wake(Instant)
     case log(LogMessage)
   }
 
-  public enum Command: Sendable {
+  public enum KernelCommand: Sendable {
     case apply([NFTChange])
     /// Read the kernel's table, and write the differences from this layout.
     case synchronize(NFTLayout, elements: [String: [NFTElement]])
@@ -69,7 +69,7 @@ public struct PolicyCore: Core, Sendable {
     case check
   }
 
-  public enum Outcome: Equatable, Sendable {
+  public enum KernelCommandOutcome: Equatable, Sendable {
     case current
     case mayHaveDrifted
     case failed(String)
@@ -91,14 +91,14 @@ public struct PolicyCore: Core, Sendable {
   public init(nameServers: [IPAddress], entropy: UInt64) {
     follower = PolicyFollower(entropy: entropy)
     let pod = PolicyPod.nameServer(at: nameServers)
-    changeTables { $0.put(pod, in: pod.namespace, from: .settings) }
+    changeTables { $0.setPod(pod, in: pod.namespace, from: .settings) }
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     if follower.isListed { cache = nil }
-    if let listDeadline, listDeadline <= now, let bytes = cache.take() { restore(bytes, &effects) }
+    if let listDeadline, listDeadline <= now, let bytes = cache.take() { restoreFromCache(bytes, &effects) }
     if let entries = follower.takeCacheUpdate() {
       effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
     }
@@ -112,7 +112,7 @@ public struct PolicyCore: Core, Sendable {
         }
       }
     } else if inFlight == nil {
-      advance(now: now, &effects)
+      startKernelWrite(now: now, &effects)
     }
     let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDeadline
     if let due = [follower.nextDue, timeout, commandDue].compactMap(\.self).min() {
@@ -122,7 +122,7 @@ public struct PolicyCore: Core, Sendable {
 
   private var isLoaded: Bool { follower.isListed || usesCache }
 
-  private mutating func restore(_ bytes: Bytes, _ effects: inout [Effect]) {
+  private mutating func restoreFromCache(_ bytes: Bytes, _ effects: inout [Effect]) {
     var text = "ignoring the corrupt disk cache of network policies"
     if let file = CacheFile(decoding: bytes), file.isIntact {
       apply(follower.restore(from: file))
@@ -145,37 +145,37 @@ public struct PolicyCore: Core, Sendable {
     case .cached(let bytes): (cache, hadTable) = (bytes, true)
     case .tick: apply(follower.handle(nil, now: now, &effects))
     case .store(let event): apply(follower.handle(event, now: now, &effects))
-    case .podUpdated(let uid, let text): change(uid) { $0.text = text }
+    case .podUpdated(let uid, let text): updatePod(uid) { $0.text = text }
     case .addressesChanged(let uid, let addresses):
-      change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
+      updatePod(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
       // The pod is only being adopted, so the table of the previous agent process still covers it.
       if !isLoaded, pods[uid]?.inherited == addresses {
         return effects.append(.admit(uid: uid, rejection: nil))
       }
-      change(uid) { $0.addresses = addresses }
+      updatePod(uid) { $0.addresses = addresses }
       waiting.append(uid)
-    case .done(let outcomes): finish(outcomes, now: now, &effects)
+    case .done(let outcomes): finishKernelWrite(outcomes, now: now, &effects)
     }
   }
 
   private mutating func apply(_ records: [PolicyRecord]) {
     let hadPolicies = hasPolicies
     for record in records { changeTables { $0.apply(record) } }
-    if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
+    if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { updatePod(uid) { _ in } } }
   }
 
-  private mutating func change(_ uid: String, _ body: (inout LocalPodState) -> Void) {
+  private mutating func updatePod(_ uid: String, _ body: (inout LocalPodState) -> Void) {
     var pod = pods[uid] ?? LocalPodState()
     body(&pod)
-    let old = exchange(&pod.parsed, with: hasPolicies ? Self.read(pod) : nil)
+    let old = exchange(&pod.parsed, with: hasPolicies ? Self.parsePod(pod) : nil)
     if let namespace = (old ?? pod.parsed)?.namespace {
-      changeTables { $0.put(pod.parsed, in: namespace, from: .agent(uid: uid)) }
+      changeTables { $0.setPod(pod.parsed, in: namespace, from: .agent(uid: uid)) }
     }
     pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
   }
 
-  private static func read(_ pod: LocalPodState) -> PolicyPod? {
+  private static func parsePod(_ pod: LocalPodState) -> PolicyPod? {
     guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
     // The agent does not run a pod whose JSON is invalid.
     return try? PolicyPod(JSONValue(parsing: text), at: pod.addresses)
@@ -193,33 +193,33 @@ public struct PolicyCore: Core, Sendable {
     isLoaded && inFlight == nil ? writers.compactMap(\.nextDue).min() : nil
   }
 
-  private mutating func advance(now: Instant, _ effects: inout [Effect]) {
+  private mutating func startKernelWrite(now: Instant, _ effects: inout [Effect]) {
     let uids = exchange(&waiting, with: [])
-    var commands: [IPFamily: Command] = [:]
+    var commands: [IPFamily: KernelCommand] = [:]
     for index in writers.indices {
       let command = writers[index].nextCommand(now: now)
       commands[writers[index].table.family] = command
     }
-    guard !commands.isEmpty else { return admit(uids, &effects) }
+    guard !commands.isEmpty else { return admitOrRejectPods(uids, &effects) }
     inFlight = uids
     effects.append(.write(commands))
   }
 
-  private mutating func finish(
-    _ outcomes: [IPFamily: Outcome], now: Instant, _ effects: inout [Effect]
+  private mutating func finishKernelWrite(
+    _ outcomes: [IPFamily: KernelCommandOutcome], now: Instant, _ effects: inout [Effect]
   ) {
     guard let uids = inFlight.take() else { preconditionFailure("no write is under way") }
     for index in writers.indices {
       guard let outcome = outcomes[writers[index].table.family] else { continue }
       writers[index].handle(outcome, now: now, &effects)
     }
-    guard writers.contains(where: \.isRetryPending) else { return admit(uids, &effects) }
+    guard writers.contains(where: \.isRetryPending) else { return admitOrRejectPods(uids, &effects) }
     waiting = uids + waiting
   }
 
   /// Admits or rejects the pods. While the kernel rejects a table, only pods that it would not
   /// isolate may start.
-  private func admit(_ uids: [String], _ effects: inout [Effect]) {
+  private func admitOrRejectPods(_ uids: [String], _ effects: inout [Effect]) {
     for uid in uids {
       let isolating = writers.filter { pods[uid]?.parsed.map($0.table.isolates) ?? false }
       let failure = isolating.compactMap(\.failure).first

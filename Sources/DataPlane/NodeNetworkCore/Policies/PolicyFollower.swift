@@ -7,7 +7,7 @@ import Objects
 
 /// Watches the keys under `/network/policy/`. A relist is delivered as the equivalent changes.
 struct PolicyFollower: Sendable {
-  private var feed: PrefixFeed
+  private var feed: PrefixWatcher
   private var known: Set<PolicyKey> = []
   /// The stored values of policies and namespaces. Pods are left out: their addresses may belong to
   /// other pods after a reboot, and a policy without them only allows less.
@@ -16,7 +16,7 @@ struct PolicyFollower: Sendable {
   private(set) var isListed = false
 
   init(entropy: UInt64) {
-    feed = PrefixFeed(PolicyKey.prefix, entropy: entropy)
+    feed = PrefixWatcher(PolicyKey.prefix, entropy: entropy)
   }
 
   var nextDue: Instant? { feed.informer.nextDue }
@@ -32,11 +32,11 @@ struct PolicyFollower: Sendable {
     switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
       let previous = exchange(&known, with: [])
-      let records = values.compactMap { record(at: $0.key, $0.value?.value) }
+      let records = values.compactMap { decodeRecord(at: $0.key, $0.value?.value) }
       if !isListed { isCacheOutdated = true }
       isListed = true
-      return records + previous.subtracting(known).compactMap { record(at: $0.bytes, nil) }
-    case .changed(let changes): return changes.compactMap { record(at: $0.key, $0.value?.value) }
+      return records + previous.subtracting(known).compactMap { decodeRecord(at: $0.bytes, nil) }
+    case .changed(let changes): return changes.compactMap { decodeRecord(at: $0.key, $0.value?.value) }
     // The agent's own session already reports that the store is unavailable.
     case .paused: return []
     }
@@ -44,7 +44,7 @@ struct PolicyFollower: Sendable {
 
   /// A value that is not valid JSON is treated as deleted, so that all nodes agree regardless of
   /// when they started.
-  private mutating func record(at bytes: Bytes, _ value: Bytes?) -> PolicyRecord? {
+  private mutating func decodeRecord(at bytes: Bytes, _ value: Bytes?) -> PolicyRecord? {
     guard let key = PolicyKey(bytes) else { return nil }
     let json = value.flatMap { try? JSONValue(parsing: $0).object }
     if json == nil { known.remove(key) } else { known.insert(key) }
@@ -57,7 +57,7 @@ struct PolicyFollower: Sendable {
   /// Returns the records of a disk cache. The first list replaces them.
   mutating func restore(from file: CacheFile) -> [PolicyRecord] {
     defer { isCacheOutdated = false }
-    return file.entries.sorted { $0.key < $1.key }.compactMap { record(at: $0.key, $0.value) }
+    return file.entries.sorted { $0.key < $1.key }.compactMap { decodeRecord(at: $0.key, $0.value) }
   }
 
   /// Returns the new contents of the disk cache, if they have changed.

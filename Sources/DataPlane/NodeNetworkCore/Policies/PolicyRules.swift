@@ -36,32 +36,32 @@ struct PolicyRules: Sendable {
     for direction in NetworkPolicy.Direction.allCases {
       guard let rules = policy.rules(direction), !rules.isEmpty else { continue }
       let chain = "\(stem)/\(direction.rawValue)"
-      let all = rules.enumerated().flatMap { add($1, named: "\(chain)/\($0)", direction.peer) }
+      let all = rules.enumerated().flatMap { addRule($1, named: "\(chain)/\($0)", direction.peer) }
       chains.append(NFTChain(chain, rules: all))
     }
   }
 
   /// Returns the rule that sends a selected pod's packets to this policy's chain, or nil if the
   /// policy allows nothing in this direction.
-  func entry(_ direction: NetworkPolicy.Direction) -> NFTRule? {
+  func entryRule(_ direction: NetworkPolicy.Direction) -> NFTRule? {
     guard policy.rules(direction)?.isEmpty == false else { return nil }
     return [.isMember([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
   }
 
   /// Returns the set of the address and port number of every pod port with this name. Policies
   /// share it.
-  static func namedPort(_ transport: IPProtocol, _ name: String) -> NFTSet {
+  static func namedPortSet(_ transport: IPProtocol, _ name: String) -> NFTSet {
     NFTSet("port/\(transport)/\(name)", key: [.destinationAddress, .destinationPort])
   }
 
   /// Ports get a separate chain, so that the number of rules is peers plus ports, not peers times
   /// ports.
-  private mutating func add(
+  private mutating func addRule(
     _ rule: NetworkPolicy.Rule, named name: String, _ field: NFTField
   ) -> [NFTRule] {
     var action = NFTStatement.accept
     if let ports = rule.ports {
-      let rules = ports.map { match($0) + [.accept] }
+      let rules = ports.map { matchRule($0) + [.accept] }
       chains.append(NFTChain(name, rules: rules))
       action = .jump(name)
     }
@@ -83,7 +83,7 @@ struct PolicyRules: Sendable {
     }
   }
 
-  private mutating func match(_ port: NetworkPolicy.Port) -> NFTRule {
+  private mutating func matchRule(_ port: NetworkPolicy.Port) -> NFTRule {
     switch port {
     case .numbered(let transport, let numbers) where numbers == 0...UInt16.max:
       return [.transport(transport)]
@@ -92,7 +92,7 @@ struct PolicyRules: Sendable {
     case .numbered(let transport, let numbers):
       return [.transport(transport), .destinationPorts(numbers)]
     case .named(let transport, let name):
-      let set = Self.namedPort(transport, name)
+      let set = Self.namedPortSet(transport, name)
       namedPorts.append(set)
       return [.transport(transport), .isMember(set.key, in: set)]
     }

@@ -12,17 +12,17 @@ struct PolicyTable: Sendable {
   private var policies: [String: [String: PolicyRules]] = [:]
   private var namespaces: [String: [String: String]] = [:]
   /// The pods by namespace. A local pod appears twice once the store also reports it.
-  private var pods: [String: [Source: PolicyPod]] = [:]
+  private var pods: [String: [PodSource: PolicyPod]] = [:]
   /// The active policies, sorted by name. Their peers and named ports are counted in `contents`.
   private var activePolicies: [PolicyRules] = []
   private var namedPorts: Set<NFTSet> = []
   private var activePoliciesMayChange = false
-  private var contents = SetContents()
+  private var contents = NFTSetContents()
   /// The layout as of the last `takeChanges`.
   private(set) var layout: NFTLayout
 
   /// The origin of a pod's data.
-  enum Source: Hashable, Sendable {
+  enum PodSource: Hashable, Sendable {
     case store(name: String)
     /// The pod runs on this node.
     case agent(uid: String)
@@ -52,22 +52,22 @@ struct PolicyTable: Sendable {
 
   mutating func apply(_ record: PolicyRecord) {
     switch record {
-    case .pod(let namespace, let name, let pod): put(pod, in: namespace, from: .store(name: name))
+    case .pod(let namespace, let name, let pod): setPod(pod, in: namespace, from: .store(name: name))
     case .namespace(let name, let labels):
       guard namespaces[name] != labels else { return }
       let namespacePods = (pods[name] ?? [:]).values
-      for pod in namespacePods { countAsPeer(-1, pod) }
+      for pod in namespacePods { adjustPeerCounts(-1, pod) }
       namespaces[name] = labels
-      for pod in namespacePods { countAsPeer(1, pod) }
+      for pod in namespacePods { adjustPeerCounts(1, pod) }
     case .policy(let namespace, let name, let policy):
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
       let new = policy.map {
-        PolicyRules($0, family: family, variant: old?.variant ?? unusedVariant(for: $0))
+        PolicyRules($0, family: family, variant: old?.variant ?? unusedNameVariant(for: $0))
       }
       for case (.agent, let pod) in pods[namespace] ?? [:] {
-        if let old { countAsSubject(-1, pod, of: old) }
-        if let new { countAsSubject(1, pod, of: new) }
+        if let old { adjustSubjectCounts(-1, pod, of: old) }
+        if let new { adjustSubjectCounts(1, pod, of: new) }
       }
       activePoliciesMayChange = true
       policies[namespace, default: [:]][name] = new
@@ -75,7 +75,7 @@ struct PolicyTable: Sendable {
     }
   }
 
-  private func unusedVariant(for policy: NetworkPolicy) -> Int {
+  private func unusedNameVariant(for policy: NetworkPolicy) -> Int {
     let name = PolicyRules.shortName(policy.name)
     guard name != policy.name else { return 0 }
     let colliding = (policies[policy.namespace] ?? [:]).filter {
@@ -84,14 +84,14 @@ struct PolicyTable: Sendable {
     return colliding.values.map { $0.variant + 1 }.max() ?? 0
   }
 
-  mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
+  mutating func setPod(_ pod: PolicyPod?, in namespace: String, from source: PodSource) {
     let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }
     // Add before removing, so that a set that retains the pod is never temporarily empty.
     for case (let delta, let pod?) in [(1, pod), (-1, old)] {
-      countAsPeer(delta, pod)
+      adjustPeerCounts(delta, pod)
       guard case .agent = source else { continue }
-      for rules in (policies[namespace] ?? [:]).values { countAsSubject(delta, pod, of: rules) }
+      for rules in (policies[namespace] ?? [:]).values { adjustSubjectCounts(delta, pod, of: rules) }
     }
     pods[namespace, default: [:]][source] = pod
     if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
@@ -124,39 +124,39 @@ struct PolicyTable: Sendable {
       (1, desired.filter { !unchanged.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
     ]
     for (delta, policies, ports) in changes where !policies.isEmpty {
-      for pod in pods.values.flatMap(\.values) { countAsPeer(delta, pod, of: policies, ports) }
+      for pod in pods.values.flatMap(\.values) { adjustPeerCounts(delta, pod, of: policies, ports) }
     }
     (activePolicies, namedPorts) = (desired, ports)
   }
 
-  private mutating func countAsSubject(_ delta: Int, _ pod: PolicyPod, of rules: PolicyRules) {
+  private mutating func adjustSubjectCounts(_ delta: Int, _ pod: PolicyPod, of rules: PolicyRules) {
     guard rules.policy.selects(pod) else { return }
     let wasEmpty = contents.isEmpty(rules.subjects)
-    contents.count(delta, pod.elements, in: rules.subjects)
+    contents.adjustReferenceCounts(delta, pod.elements, in: rules.subjects)
     if wasEmpty || contents.isEmpty(rules.subjects) { activePoliciesMayChange = true }
-    contents.count(delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
+    contents.adjustReferenceCounts(delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
-      contents.count(delta, pod.elements, in: IsolationRules.isolated(direction))
+      contents.adjustReferenceCounts(delta, pod.elements, in: IsolationRules.isolatedPodSet(direction))
     }
   }
 
-  private mutating func countAsPeer(_ delta: Int, _ pod: PolicyPod) {
-    countAsPeer(delta, pod, of: activePolicies, namedPorts)
+  private mutating func adjustPeerCounts(_ delta: Int, _ pod: PolicyPod) {
+    adjustPeerCounts(delta, pod, of: activePolicies, namedPorts)
   }
 
-  private mutating func countAsPeer(
+  private mutating func adjustPeerCounts(
     _ delta: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
   ) {
     let labels = namespaces[pod.namespace]
     for rules in policies {
       for (set, group) in rules.peers where group.contains(pod, namespaceLabels: labels) {
-        contents.count(delta, pod.elements, in: set)
+        contents.adjustReferenceCounts(delta, pod.elements, in: set)
       }
     }
     for port in pod.ports where !ports.isEmpty {
-      let set = PolicyRules.namedPort(port.transport, port.name)
+      let set = PolicyRules.namedPortSet(port.transport, port.name)
       guard ports.contains(set) else { continue }
-      contents.count(
+      contents.adjustReferenceCounts(
         delta, pod.elements.map { NFTElement($0.key.appending(port: port.number)) }, in: set)
     }
   }

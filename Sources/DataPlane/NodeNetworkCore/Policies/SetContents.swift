@@ -4,7 +4,7 @@ import Netlink
 /// The elements of a table's sets, and the changes that have not been written to the kernel yet.
 ///
 /// Elements are reference-counted, because several pods or policies may need the same element.
-struct SetContents: Sendable {
+struct NFTSetContents: Sendable {
   private var counts: [String: [NFTElement: Int]] = [:]
   /// The elements added or removed since the last `takeChanges`, each with whether it existed at
   /// that time.
@@ -15,11 +15,11 @@ struct SetContents: Sendable {
   func contains(_ element: NFTElement, in set: NFTSet) -> Bool { counts[set.name]?[element] != nil }
 
   /// Increments (1) or decrements (-1) the reference counts of the elements.
-  mutating func count(_ delta: Int, _ elements: [NFTElement], in set: NFTSet) {
-    for element in elements { count(delta, element, in: set) }
+  mutating func adjustReferenceCounts(_ delta: Int, _ elements: [NFTElement], in set: NFTSet) {
+    for element in elements { adjustReferenceCount(delta, element, in: set) }
   }
 
-  private mutating func count(_ delta: Int, _ element: NFTElement, in set: NFTSet) {
+  private mutating func adjustReferenceCount(_ delta: Int, _ element: NFTElement, in set: NFTSet) {
     let old = counts[set.name]?[element] ?? 0
     let new = old + delta
     precondition(new >= 0, "only what was counted in is counted out")

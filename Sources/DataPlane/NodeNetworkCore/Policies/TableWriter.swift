@@ -5,7 +5,7 @@ import Netlink
 ///
 ///     withoutTable <--remove / synchronize--> current --a failure, or drift--> unknown
 ///           ^----------------remove-----------------^--------synchronize---------/
-struct TableWriter: Sendable {
+struct PolicyTableWriter: Sendable {
   var table: PolicyTable
   /// The reason that the kernel rejected the complete table, if it did.
   private(set) var failure: String?
@@ -43,7 +43,7 @@ struct TableWriter: Sendable {
 
   mutating func invalidateKernelState() { kernel = .unknown(retry: nil) }
 
-  mutating func nextCommand(now: Instant) -> PolicyCore.Command? {
+  mutating func nextCommand(now: Instant) -> PolicyCore.KernelCommand? {
     let changes = table.takeChanges()
     switch kernel {
     case .unknown(let retry?) where retry > now: return nil
@@ -60,7 +60,7 @@ struct TableWriter: Sendable {
   }
 
   mutating func handle(
-    _ outcome: PolicyCore.Outcome, now: Instant, _ effects: inout [PolicyCore.Effect]
+    _ outcome: PolicyCore.KernelCommandOutcome, now: Instant, _ effects: inout [PolicyCore.Effect]
   ) {
     switch outcome {
     case .current: (failure, isRetrying) = (nil, false)

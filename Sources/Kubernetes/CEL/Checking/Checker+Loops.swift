@@ -1,6 +1,6 @@
-extension Checker {
+extension TypeChecker {
   /// The kind of each macro and its number of variables, by macro name and argument count.
-  private static let macros: [String: [Int: (kind: TypedNode.Loop.Kind, variableCount: Int)]] = [
+  private static let macros: [String: [Int: (kind: TypedNode.Comprehension.Kind, variableCount: Int)]] = [
     "all": [2: (.all, 1), 3: (.all, 2)], "exists": [2: (.exists, 1), 3: (.exists, 2)],
     "exists_one": [2: (.existsOne, 1), 3: (.existsOne, 2)], "existsOne": [3: (.existsOne, 2)],
     "filter": [2: (.filter, 1)], "map": [2: (.toList, 1), 3: (.toList, 1)],
@@ -11,7 +11,7 @@ extension Checker {
   ]
 
   /// Checks a comprehension macro. Returns nil if the call is not one.
-  mutating func macro(_ name: String, over target: Syntax, _ arguments: [Syntax]) -> TypedNode? {
+  mutating func checkComprehension(_ name: String, over target: SyntaxNode, _ arguments: [SyntaxNode]) -> TypedNode? {
     guard let (kind, count) = Self.macros[name]?[arguments.count] else { return nil }
     let range = check(target)
     guard let types = Self.variableTypes(over: range.type, kind, count: count) else {
@@ -48,7 +48,7 @@ extension Checker {
     )
   }
 
-  private static func bodyType(of kind: TypedNode.Loop.Kind) -> CELType {
+  private static func bodyType(of kind: TypedNode.Comprehension.Kind) -> CELType {
     switch kind {
     case .all, .exists, .existsOne, .filter: .bool
     case .toList, .toMap, .mapOptional: .dyn
@@ -57,7 +57,7 @@ extension Checker {
     }
   }
 
-  private static func variableTypes(over range: CELType, _ kind: TypedNode.Loop.Kind, count: Int)
+  private static func variableTypes(over range: CELType, _ kind: TypedNode.Comprehension.Kind, count: Int)
     -> [CELType]?
   {
     let isOptional = kind == .mapOptional || kind == .flatMapOptional

@@ -8,7 +8,7 @@ final class TypedNode: Sendable {
     case variable(String)
     /// A loop variable, indexed from the outermost one.
     case local(Int)
-    case field(TypedNode, Value, FieldUse)
+    case field(TypedNode, Value, FieldAccessKind)
     /// The first overload that accepts the argument values is called.
     case call([Overload], [TypedNode])
     /// `||` short-circuits on an operand that is true, and `&&` on one that is false.
@@ -18,10 +18,10 @@ final class TypedNode: Sendable {
     case fallback(TypedNode, TypedNode, unwraps: Bool)
     case list([Element])
     case map([(key: TypedNode, Element)])
-    case loop(Loop)
+    case loop(Comprehension)
   }
 
-  enum FieldUse: Sendable { case plain, optional, presence }
+  enum FieldAccessKind: Sendable { case plain, optional, presence }
 
   struct Element: Sendable {
     let value: TypedNode
@@ -29,7 +29,7 @@ final class TypedNode: Sendable {
   }
 
   /// A macro such as `all` or `map`.
-  struct Loop: Sendable {
+  struct Comprehension: Sendable {
     let kind: Kind
     let range: TypedNode
     /// The number of loop variables. With two, the first is an index or a key, and the second is

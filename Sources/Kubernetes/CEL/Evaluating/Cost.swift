@@ -1,6 +1,6 @@
 /// The cost of each evaluation step, which counts against the expression's cost limit. The unit and
 /// most costs match those of Kubernetes.
-enum Cost {
+enum EvaluationCost {
   static let lookup = 1.0
   static let newList = 10.0
   static let newMap = 30.0

@@ -43,7 +43,7 @@ public final class SizeBound: Sendable {
 /// must also be accepted here, so the estimate omits what the Kubernetes estimate omits, such as
 /// the size of compared objects. An evaluation may therefore cost more, and is then stopped by its
 /// own budget.
-struct CostEstimate {
+struct CostEstimator {
   private let variables: [String: SizeBound]
   private var locals: [SizeBound?] = []
 
@@ -53,53 +53,53 @@ struct CostEstimate {
     self.variables = variables
   }
 
-  mutating func of(_ term: TypedNode) -> Estimate {
-    let (cost, bound) = compute(term)
+  mutating func estimate(_ term: TypedNode) -> Estimate {
+    let (cost, bound) = computeEstimate(term)
     let hasFixedSize = [.null, .bool, .int, .uint, .double, .duration, .timestamp, .type].contains(
       term.type)
     return (min(cost, Double(UInt64.max)), hasFixedSize ? SizeBound() : bound)
   }
 
-  private mutating func compute(_ term: TypedNode) -> Estimate {
+  private mutating func computeEstimate(_ term: TypedNode) -> Estimate {
     switch term.form {
     case .constant(let value): return (0, SizeBound(value.size))
-    case .variable(let name): return (Cost.lookup, variables[name])
-    case .local(let index): return (Cost.lookup, locals[index])
+    case .variable(let name): return (EvaluationCost.lookup, variables[name])
+    case .local(let index): return (EvaluationCost.lookup, locals[index])
     case .field(let operand, let key, let use):
-      let (cost, bound) = of(operand)
-      let ownCost = use == .presence || operand.type == .dyn ? 0 : Cost.lookup
+      let (cost, bound) = estimate(operand)
+      let ownCost = use == .presence || operand.type == .dyn ? 0 : EvaluationCost.lookup
       return (cost + ownCost, bound?.fields[key.plainText] ?? bound?.item)
-    case .call(let overloads, let operands): return call(overloads, operands)
-    case .logic(_, let operands): return (operands.reduce(0) { $0 + of($1).cost }, nil)
+    case .call(let overloads, let operands): return estimateCall(overloads, operands)
+    case .logic(_, let operands): return (operands.reduce(0) { $0 + estimate($1).cost }, nil)
     case .condition(let test, let first, let second):
-      let (first, second) = (of(first), of(second))
-      return (of(test).cost + max(first.cost, second.cost), .widest(first.bound, second.bound))
+      let (first, second) = (estimate(first), estimate(second))
+      return (estimate(test).cost + max(first.cost, second.cost), .widest(first.bound, second.bound))
     case .fallback(let first, let second, _):
-      let (first, second) = (of(first), of(second))
+      let (first, second) = (estimate(first), estimate(second))
       return (first.cost + second.cost, .widest(first.bound, second.bound))
     case .list(let elements):
-      let items = all(elements.map(\.value))
+      let items = combinedEstimate(elements.map(\.value))
       let count = Double(elements.count)
       return (
-        Cost.newList + items.cost, SizeBound(count, item: items.bound)
+        EvaluationCost.newList + items.cost, SizeBound(count, item: items.bound)
       )
     case .map(let entries):
-      let (keys, values) = (all(entries.map(\.key)), all(entries.map(\.1.value)))
+      let (keys, values) = (combinedEstimate(entries.map(\.key)), combinedEstimate(entries.map(\.1.value)))
       let count = Double(entries.count)
-      let cost = Cost.newMap + keys.cost + values.cost
+      let cost = EvaluationCost.newMap + keys.cost + values.cost
       return (cost, SizeBound(count, item: values.bound, key: keys.bound))
-    case .loop(let loop): return compute(loop)
+    case .loop(let loop): return estimateLoop(loop)
     }
   }
 
-  private mutating func all(_ terms: [TypedNode]) -> Estimate {
-    terms.map { of($0) }.reduce((0, SizeBound(0))) {
+  private mutating func combinedEstimate(_ terms: [TypedNode]) -> Estimate {
+    terms.map { estimate($0) }.reduce((0, SizeBound(0))) {
       ($0.cost + $1.cost, .widest($0.bound, $1.bound))
     }
   }
 
-  private mutating func call(_ overloads: [Overload], _ terms: [TypedNode]) -> Estimate {
-    let operands = terms.map { of($0) }
+  private mutating func estimateCall(_ overloads: [Overload], _ terms: [TypedNode]) -> Estimate {
+    let operands = terms.map { estimate($0) }
     let bounds = operands.map { $0.bound ?? .unbounded }
     let counts = bounds.map(\.count)
     let ownCost = overloads.map { $0.cost(counts).rounded(.up) }.max() ?? 1
@@ -109,7 +109,7 @@ struct CostEstimate {
       case .atMost(let count): SizeBound(count(counts), item: bounds.first)
       case .likeFirst: bounds[0]
       case .itemOfFirst: bounds[0].item
-      case .split: SizeBound(min(counts[0], Self.limit(terms.last) ?? .infinity), item: bounds[0])
+      case .split: SizeBound(min(counts[0], Self.constantLimit(terms.last) ?? .infinity), item: bounds[0])
       case .joined:
         SizeBound(
           counts[0] * ((bounds[0].item ?? .unbounded).count + (counts.dropFirst().first ?? 0)))
@@ -122,12 +122,12 @@ struct CostEstimate {
     )
   }
 
-  private static func limit(_ term: TypedNode?) -> Double? {
+  private static func constantLimit(_ term: TypedNode?) -> Double? {
     if case .int(let limit)? = term?.constant, limit >= 0 { Double(limit) } else { nil }
   }
 
-  private mutating func compute(_ loop: TypedNode.Loop) -> Estimate {
-    let (cost, range) = of(loop.range)
+  private mutating func estimateLoop(_ loop: TypedNode.Comprehension) -> Estimate {
+    let (cost, range) = estimate(loop.range)
     let isOptional = loop.kind == .mapOptional || loop.kind == .flatMapOptional
     let first: SizeBound? =
       switch loop.range.type {
@@ -138,7 +138,7 @@ struct CostEstimate {
       }
     locals += [first, range?.item].prefix(loop.variableCount)
     defer { locals.removeLast(loop.variableCount) }
-    let (body, filter) = (of(loop.body), loop.filter.map { of($0).cost } ?? 0)
+    let (body, filter) = (estimate(loop.body), loop.filter.map { estimate($0).cost } ?? 0)
     guard !isOptional else { return (cost + body.cost, body.bound) }
     let iterations = (range ?? .unbounded).count
     let entries = loop.kind == .toEntries ? (body.bound ?? .unbounded).count : 0
@@ -146,7 +146,7 @@ struct CostEstimate {
       iterations * max(1, entries),
       item: loop.kind == .filter ? first : entries > 0 ? nil : body.bound)
     let iterationCost =
-      loop.kind == .existsOne || loop.kind == .toEntries ? Cost.iteration - 1 : Cost.iteration
+      loop.kind == .existsOne || loop.kind == .toEntries ? EvaluationCost.iteration - 1 : EvaluationCost.iteration
     return (cost + iterations * (iterationCost + filter + body.cost), result)
   }
 }

@@ -1,6 +1,6 @@
 /// One evaluation of an expression. Each step is charged before it runs, so the budget limits time
 /// and memory.
-struct Evaluation {
+struct CELEvaluator {
   private let variables: [String: Value]
   private(set) var budget: UInt64
   /// The values of the loop variables, outermost first.
@@ -11,7 +11,7 @@ struct Evaluation {
     self.budget = budget
   }
 
-  mutating func charge(_ cost: Double) throws(CELRuntimeError) {
+  mutating func chargeCost(_ cost: Double) throws(CELRuntimeError) {
     guard let rounded = UInt64(exactly: cost.rounded(.up)), rounded <= budget else {
       budget = 0
       throw .overBudget
@@ -34,18 +34,18 @@ struct Evaluation {
     switch term.form {
     case .constant(let value): return value
     case .variable(let name):
-      try charge(Cost.lookup)
+      try chargeCost(EvaluationCost.lookup)
       guard let value = variables[name] else { throw .failed("no such attribute(s): \(name)") }
       return value
     case .local(let index):
-      try charge(Cost.lookup)
+      try chargeCost(EvaluationCost.lookup)
       return locals[index]
     case .field(let operand, let key, let use):
-      return try field(key, of: try value(of: operand), use)
-    case .call(let overloads, let operands): return try call(overloads, operands)
+      return try selectField(key, of: try value(of: operand), use)
+    case .call(let overloads, let operands): return try evaluateCall(overloads, operands)
     case .logic(let shortCircuit, let operands):
       var logicalResult = LogicalResult(shortCircuit: shortCircuit)
-      for operand in operands where try logicalResult.isDecided(by: outcome(of: operand)) { break }
+      for operand in operands where try logicalResult.becomesDecided(by: boolResult(of: operand)) { break }
       return try logicalResult.value()
     case .condition(let test, let first, let second):
       return try value(of: try boolValue(of: test) ? first : second)
@@ -53,9 +53,9 @@ struct Evaluation {
       guard case .optional(let wrapped) = try value(of: first) else { throw .noOverload }
       guard let wrapped else { return try value(of: second) }
       return unwraps ? wrapped : .optional(wrapped)
-    case .list(let elements): return try list(elements)
-    case .map(let entries): return try map(entries)
-    case .loop(let loop): return try run(loop)
+    case .list(let elements): return try evaluateList(elements)
+    case .map(let entries): return try evaluateMap(entries)
+    case .loop(let loop): return try evaluateLoop(loop)
     }
   }
 
@@ -64,7 +64,7 @@ struct Evaluation {
     return boolValue
   }
 
-  mutating func outcome(of term: TypedNode) -> Result<Bool, CELRuntimeError> {
+  mutating func boolResult(of term: TypedNode) -> Result<Bool, CELRuntimeError> {
     do {
       return .success(try boolValue(of: term))
     } catch {
@@ -72,11 +72,11 @@ struct Evaluation {
     }
   }
 
-  private mutating func field(_ key: Value, of container: Value, _ use: TypedNode.FieldUse)
+  private mutating func selectField(_ key: Value, of container: Value, _ use: TypedNode.FieldAccessKind)
     throws(CELRuntimeError) -> Value
   {
     guard use == .presence else {
-      try charge(Cost.lookup)
+      try chargeCost(EvaluationCost.lookup)
       return try container.element(at: key, isOptional: use == .optional)
     }
     guard case .optional(.some) = try container.element(at: key, isOptional: true) else {
@@ -85,7 +85,7 @@ struct Evaluation {
     return .bool(true)
   }
 
-  private mutating func call(_ overloads: [Overload], _ operands: [TypedNode])
+  private mutating func evaluateCall(_ overloads: [Overload], _ operands: [TypedNode])
     throws(CELRuntimeError)
     -> Value
   {
@@ -93,18 +93,18 @@ struct Evaluation {
     for operand in operands { arguments.append(try value(of: operand)) }
     guard
       let overload = overloads.first(where: {
-        zip($0.parameters, arguments).allSatisfy { $0.admits($1) }
+        zip($0.parameters, arguments).allSatisfy { $0.matchesValue($1) }
       })
     else {
       throw .noOverload
     }
     let sizes = arguments.map(\.size)
-    try charge(max(1, overload.cost(sizes) + (overload.runtimeCost?(arguments) ?? 0)))
+    try chargeCost(max(1, overload.cost(sizes) + (overload.runtimeCost?(arguments) ?? 0)))
     return try overload.body(Arguments(values: arguments))
   }
 
-  private mutating func list(_ elements: [TypedNode.Element]) throws(CELRuntimeError) -> Value {
-    try charge(Cost.newList + Cost.ofTraversal(over: Double(elements.count)))
+  private mutating func evaluateList(_ elements: [TypedNode.Element]) throws(CELRuntimeError) -> Value {
+    try chargeCost(EvaluationCost.newList + EvaluationCost.ofTraversal(over: Double(elements.count)))
     var items: [Value] = []
     for element in elements {
       if let item = try value(of: element) { items.append(item) }
@@ -112,10 +112,10 @@ struct Evaluation {
     return Value(items)
   }
 
-  private mutating func map(_ entries: [(key: TypedNode, TypedNode.Element)])
+  private mutating func evaluateMap(_ entries: [(key: TypedNode, TypedNode.Element)])
     throws(CELRuntimeError) -> Value
   {
-    try charge(Cost.newMap + Cost.ofTraversal(over: Double(entries.count)))
+    try chargeCost(EvaluationCost.newMap + EvaluationCost.ofTraversal(over: Double(entries.count)))
     var map = ValueMap()
     for (key, element) in entries {
       let key = try value(of: key)
@@ -128,7 +128,7 @@ struct Evaluation {
     throws(CELRuntimeError)
   {
     // A long key has to be hashed.
-    try charge(key.sizeAsElement - 1)
+    try chargeCost(key.sizeAsElement - 1)
     try map.insert(item, at: key)
   }
 
@@ -153,7 +153,7 @@ struct LogicalResult {
 
   /// Adds an operand, and returns whether the result is final. Throws only if the budget is
   /// exhausted.
-  mutating func isDecided(by operand: Result<Bool, CELRuntimeError>) throws(CELRuntimeError) -> Bool
+  mutating func becomesDecided(by operand: Result<Bool, CELRuntimeError>) throws(CELRuntimeError) -> Bool
   {
     if operand == .failure(.overBudget) { throw .overBudget }
     if operand == .success(shortCircuit) || outcome == .success(!shortCircuit) { outcome = operand }

@@ -15,7 +15,7 @@ extension Bytes {
     guard !pattern.isEmpty else { return scalarOffsets }
     guard pattern.count <= count else { return [] }
     var borders = [0]
-    func extend(_ matched: Int, by byte: UInt8) -> Int {
+    func extendMatch(_ matched: Int, by byte: UInt8) -> Int {
       var matched = matched
       while matched > 0, matched == pattern.count || pattern[matched] != byte {
         matched = borders[matched - 1]
@@ -23,11 +23,11 @@ extension Bytes {
       return pattern[matched] == byte ? matched + 1 : 0
     }
     for offset in 1..<pattern.count {
-      borders.append(extend(borders[offset - 1], by: pattern[offset]))
+      borders.append(extendMatch(borders[offset - 1], by: pattern[offset]))
     }
     var (found, matched): ([Int], Int) = ([], 0)
     for offset in 0..<count {
-      matched = extend(matched, by: self[offset])
+      matched = extendMatch(matched, by: self[offset])
       guard matched == pattern.count else { continue }
       found.append(offset + 1 - matched)
       if !overlapping { matched = 0 }
@@ -36,7 +36,7 @@ extension Bytes {
   }
 
   /// Splits the bytes at separators of the given length at the given offsets.
-  func pieces(around offsets: some Sequence<Int>, ofLength length: Int) -> [Bytes] {
+  func splitParts(around offsets: some Sequence<Int>, ofLength length: Int) -> [Bytes] {
     let ends = Array(offsets)
     return zip([0] + ends.map { $0 + length }, ends + [count]).map { self[$0..<$1] }
   }

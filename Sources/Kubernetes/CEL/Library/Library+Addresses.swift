@@ -1,7 +1,7 @@
 import Base
 
 /// An IPv4 or IPv6 address.
-private struct AddressValue: OpaqueValue, CustomStringConvertible {
+private struct IPAddressValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "net.IP"
 
   /// The address bits. An IPv4 address uses the highest 32.
@@ -56,30 +56,30 @@ private struct AddressValue: OpaqueValue, CustomStringConvertible {
 }
 
 /// An address with the length of its network's prefix.
-private struct RangeValue: OpaqueValue, CustomStringConvertible {
+private struct CIDRValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "net.CIDR"
 
-  var address: AddressValue
+  var address: IPAddressValue
   let length: Int
 
-  init(_ address: AddressValue) {
+  init(_ address: IPAddressValue) {
     self.address = address
     length = address.isV6 ? 128 : 32
   }
 
   init(_ text: String) throws(CELRuntimeError) {
-    func failure(_ reason: String) -> CELRuntimeError {
+    func parseError(_ reason: String) -> CELRuntimeError {
       let messagePrefix = "network address parse error during conversion from string: "
       return .failed(messagePrefix + messagePrefix + "netip.ParsePrefix(\"\(text)\"): " + reason)
     }
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
-    guard parts.count == 2 else { throw failure("no '/'") }
-    address = try AddressValue(String(parts[0]))
+    guard parts.count == 2 else { throw parseError("no '/'") }
+    address = try IPAddressValue(String(parts[0]))
     guard let length = Int(parts[1]), "\(length)" == parts[1] else {
-      throw failure("bad bits after slash: \"\(parts[1])\"")
+      throw parseError("bad bits after slash: \"\(parts[1])\"")
     }
     guard (0...(address.isV6 ? 128 : 32)).contains(length) else {
-      throw failure("prefix length out of range")
+      throw parseError("prefix length out of range")
     }
     self.length = length
   }
@@ -88,53 +88,53 @@ private struct RangeValue: OpaqueValue, CustomStringConvertible {
 
   var mask: UInt128 { ~(UInt128.max >> length) }
 
-  func contains(_ other: RangeValue) -> Bool {
+  func contains(_ other: CIDRValue) -> Bool {
     address.isV6 == other.address.isV6 && length <= other.length
       && (address.bits ^ other.address.bits) & mask == 0
   }
 }
 
-extension Library {
-  mutating func addAddresses() {
-    let (ip, cidr) = (AddressValue.type, RangeValue.type)
-    @Sendable func address(_ arguments: Arguments, _ index: Int = 0) -> AddressValue {
-      arguments.opaque(index, AddressValue.self)
+extension FunctionLibrary {
+  mutating func addAddressFunctions() {
+    let (ip, cidr) = (IPAddressValue.type, CIDRValue.type)
+    @Sendable func addressArgument(_ arguments: Arguments, _ index: Int = 0) -> IPAddressValue {
+      arguments.opaqueValue(index, IPAddressValue.self)
     }
-    @Sendable func range(_ arguments: Arguments, _ index: Int = 0) -> RangeValue {
-      arguments.opaque(index, RangeValue.self)
+    @Sendable func cidrArgument(_ arguments: Arguments, _ index: Int = 0) -> CIDRValue {
+      arguments.opaqueValue(index, CIDRValue.self)
     }
-    addParser("ip", test: "isIP", AddressValue.init)
-    addParser("cidr", test: "isCIDR", RangeValue.init)
+    addParser("ip", test: "isIP", IPAddressValue.init)
+    addParser("cidr", test: "isCIDR", CIDRValue.init)
     addWithRuntimeCost("ip.isCanonical", [.string], .bool) {
       arguments throws(CELRuntimeError) in
-      .bool(try AddressValue(arguments.text(0)).description == arguments.text(0))
+      .bool(try IPAddressValue(arguments.stringValue(0)).description == arguments.stringValue(0))
     }
     for type in [ip, cidr] {
-      add("string", [type], .string, resultSize: .atMost { _ in 43 }) { Value($0[0].plainText) }
+      addFunction("string", [type], .string, resultSize: .atMost { _ in 43 }) { Value($0[0].plainText) }
     }
-    add(".family", [ip], .int) { .int(address($0).isV6 ? 6 : 4) }
-    add(".isUnspecified", [ip], .bool) { .bool(address($0).bits == 0) }
-    add(".isLoopback", [ip], .bool) { .bool(address($0).isLoopback) }
-    add(".isLinkLocalUnicast", [ip], .bool) { .bool(address($0).isLinkLocalUnicast) }
-    add(".isLinkLocalMulticast", [ip], .bool) { .bool(address($0).isLinkLocalMulticast) }
-    add(".isGlobalUnicast", [ip], .bool) { .bool(address($0).isGlobalUnicast) }
-    add(".ip", [cidr], ip, resultSize: .likeFirst) { .opaque(range($0).address) }
-    add(".prefixLength", [cidr], .int) { .int(Int64(range($0).length)) }
-    add(".masked", [cidr], cidr, resultSize: .likeFirst) {
-      var masked = range($0)
+    addFunction(".family", [ip], .int) { .int(addressArgument($0).isV6 ? 6 : 4) }
+    addFunction(".isUnspecified", [ip], .bool) { .bool(addressArgument($0).bits == 0) }
+    addFunction(".isLoopback", [ip], .bool) { .bool(addressArgument($0).isLoopback) }
+    addFunction(".isLinkLocalUnicast", [ip], .bool) { .bool(addressArgument($0).isLinkLocalUnicast) }
+    addFunction(".isLinkLocalMulticast", [ip], .bool) { .bool(addressArgument($0).isLinkLocalMulticast) }
+    addFunction(".isGlobalUnicast", [ip], .bool) { .bool(addressArgument($0).isGlobalUnicast) }
+    addFunction(".ip", [cidr], ip, resultSize: .likeFirst) { .opaque(cidrArgument($0).address) }
+    addFunction(".prefixLength", [cidr], .int) { .int(Int64(cidrArgument($0).length)) }
+    addFunction(".masked", [cidr], cidr, resultSize: .likeFirst) {
+      var masked = cidrArgument($0)
       masked.address.bits &= masked.mask
       return .opaque(masked)
     }
-    let stringCost: Overload.SizeFunction = { 1 + Cost.ofTraversal(over: $0[1]) }
-    add(".containsIP", [cidr, ip], .bool) { .bool(range($0).contains(RangeValue(address($0, 1)))) }
-    add(".containsCIDR", [cidr, cidr], .bool) { .bool(range($0).contains(range($0, 1))) }
-    add(".containsIP", [cidr, .string], .bool, cost: stringCost) {
+    let stringCost: Overload.SizeFunction = { 1 + EvaluationCost.ofTraversal(over: $0[1]) }
+    addFunction(".containsIP", [cidr, ip], .bool) { .bool(cidrArgument($0).contains(CIDRValue(addressArgument($0, 1)))) }
+    addFunction(".containsCIDR", [cidr, cidr], .bool) { .bool(cidrArgument($0).contains(cidrArgument($0, 1))) }
+    addFunction(".containsIP", [cidr, .string], .bool, cost: stringCost) {
       arguments throws(CELRuntimeError) in
-      .bool(range(arguments).contains(RangeValue(try AddressValue(arguments.text(1)))))
+      .bool(cidrArgument(arguments).contains(CIDRValue(try IPAddressValue(arguments.stringValue(1)))))
     }
-    add(".containsCIDR", [cidr, .string], .bool, cost: stringCost) {
+    addFunction(".containsCIDR", [cidr, .string], .bool, cost: stringCost) {
       arguments throws(CELRuntimeError) in
-      .bool(range(arguments).contains(try RangeValue(arguments.text(1))))
+      .bool(cidrArgument(arguments).contains(try CIDRValue(arguments.stringValue(1))))
     }
   }
 }

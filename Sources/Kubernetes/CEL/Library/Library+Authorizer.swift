@@ -3,7 +3,7 @@ import Base
 /// An authorization check that an expression performs with `authorizer`.
 public struct AuthorizerQuery: Hashable, Sendable {
   /// The service account to check, or nil for the request's user.
-  public var account: Account?
+  public var account: ServiceAccount?
   /// The non-resource path to check, or nil to check the resource.
   public var path: String?
   public var group = ""
@@ -13,7 +13,7 @@ public struct AuthorizerQuery: Hashable, Sendable {
   public var name = ""
   public var verb = ""
 
-  public struct Account: Hashable, Sendable {
+  public struct ServiceAccount: Hashable, Sendable {
     public let namespace: String
     public let name: String
   }
@@ -48,7 +48,7 @@ private struct QueryBuilder<Stage: QueryStage>: OpaqueValue {
   static func == (left: QueryBuilder, right: QueryBuilder) -> Bool { left.query == right.query }
 }
 
-private struct Decision: OpaqueValue {
+private struct AuthorizationDecision: OpaqueValue {
   static let typeName = "kubernetes.authorization.Decision"
 
   let allowReason: String?
@@ -74,68 +74,68 @@ extension Value {
   }
 }
 
-extension Library {
-  public static let admission: Library = {
-    var library = Library.kubernetes
-    library.addAuthorizer()
+extension FunctionLibrary {
+  public static let admission: FunctionLibrary = {
+    var library = FunctionLibrary.kubernetes
+    library.addAuthorizerFunctions()
     return library
   }()
 
   /// The cost of a check. As in Kubernetes, an expression's budget allows two checks.
   private static let checkCost = 350_000.0
 
-  private mutating func addAuthorizer() {
-    addStep(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
-    addStep(".group", from: InitialStage.self, to: GroupStage.self) { $0.group = $1 }
-    addStep(".resource", from: GroupStage.self, to: ResourceStage.self) { $0.resource = $1 }
-    addStep(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
+  private mutating func addAuthorizerFunctions() {
+    addQueryBuilderFunction(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
+    addQueryBuilderFunction(".group", from: InitialStage.self, to: GroupStage.self) { $0.group = $1 }
+    addQueryBuilderFunction(".resource", from: GroupStage.self, to: ResourceStage.self) { $0.resource = $1 }
+    addQueryBuilderFunction(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
       $0.subresource = $1
     }
-    addStep(".namespace", from: ResourceStage.self, to: ResourceStage.self) { $0.namespace = $1 }
-    addStep(".name", from: ResourceStage.self, to: ResourceStage.self) { $0.name = $1 }
+    addQueryBuilderFunction(".namespace", from: ResourceStage.self, to: ResourceStage.self) { $0.namespace = $1 }
+    addQueryBuilderFunction(".name", from: ResourceStage.self, to: ResourceStage.self) { $0.name = $1 }
     // RBAC grants nothing by a selector, so these two cannot change a decision.
     for name in [".fieldSelector", ".labelSelector"] {
-      addStep(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
+      addQueryBuilderFunction(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
     }
-    add(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
+    addFunction(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
       var query = AuthorizerQuery()
-      query.account = .init(namespace: arguments.text(1), name: arguments.text(2))
-      let authorizer = arguments.opaque(0, QueryBuilder<InitialStage>.self).authorizer
+      query.account = .init(namespace: arguments.stringValue(1), name: arguments.stringValue(2))
+      let authorizer = arguments.opaqueValue(0, QueryBuilder<InitialStage>.self).authorizer
       return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
     }
-    addCheck(of: PathStage.self)
-    addCheck(of: ResourceStage.self)
-    add(".allowed", [Decision.type], .bool) {
-      .bool($0.opaque(0, Decision.self).allowReason != nil)
+    addCheckFunction(of: PathStage.self)
+    addCheckFunction(of: ResourceStage.self)
+    addFunction(".allowed", [AuthorizationDecision.type], .bool) {
+      .bool($0.opaqueValue(0, AuthorizationDecision.self).allowReason != nil)
     }
-    add(".reason", [Decision.type], .string) {
-      Value($0.opaque(0, Decision.self).allowReason ?? "")
+    addFunction(".reason", [AuthorizationDecision.type], .string) {
+      Value($0.opaqueValue(0, AuthorizationDecision.self).allowReason ?? "")
     }
     // Decisions use an in-memory view, so they cannot fail.
-    add(".errored", [Decision.type], .bool) { _ in .bool(false) }
-    add(".error", [Decision.type], .string) { _ in Value("") }
+    addFunction(".errored", [AuthorizationDecision.type], .bool) { _ in .bool(false) }
+    addFunction(".error", [AuthorizationDecision.type], .string) { _ in Value("") }
   }
 
-  private mutating func addStep<From: QueryStage, To: QueryStage>(
+  private mutating func addQueryBuilderFunction<From: QueryStage, To: QueryStage>(
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
-    add(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
-      let builder = arguments.opaque(0, QueryBuilder<From>.self)
+    addFunction(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
+      let builder = arguments.opaqueValue(0, QueryBuilder<From>.self)
       var query = builder.query
-      change(&query, arguments.text(1))
+      change(&query, arguments.stringValue(1))
       return .opaque(QueryBuilder<To>(query: query, authorizer: builder.authorizer))
     }
   }
 
-  private mutating func addCheck<Stage: QueryStage>(of stage: Stage.Type) {
-    add(
-      ".check", [QueryBuilder<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }
+  private mutating func addCheckFunction<Stage: QueryStage>(of stage: Stage.Type) {
+    addFunction(
+      ".check", [QueryBuilder<Stage>.type, .string], AuthorizationDecision.type, cost: { _ in Self.checkCost }
     ) {
-      let builder = $0.opaque(0, QueryBuilder<Stage>.self)
+      let builder = $0.opaqueValue(0, QueryBuilder<Stage>.self)
       var query = builder.query
-      query.verb = $0.text(1)
-      return .opaque(Decision(allowReason: builder.authorizer(query)))
+      query.verb = $0.stringValue(1)
+      return .opaque(AuthorizationDecision(allowReason: builder.authorizer(query)))
     }
   }
 }

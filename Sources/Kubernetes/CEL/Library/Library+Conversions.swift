@@ -1,41 +1,41 @@
 import Base
 
-extension Library {
+extension FunctionLibrary {
   /// Adds the functions that are named after types.
   mutating func addConversions() {
-    add("dyn", [.first], .dyn, resultSize: .likeFirst) { $0[0] }
-    add("type", [.first], .type) { .type($0[0].typeName) }
-    for type in Self.orderedTypes { add("\(type)", [type], type, resultSize: .likeFirst) { $0[0] } }
+    addFunction("dyn", [.first], .dyn, resultSize: .likeFirst) { $0[0] }
+    addFunction("type", [.first], .type) { .type($0[0].typeName) }
+    for type in Self.orderedTypes { addFunction("\(type)", [type], type, resultSize: .likeFirst) { $0[0] } }
     for (type, other) in [(CELType.int, CELType.uint), (.uint, .int)] {
-      add("\(type)", [other], type) { arguments throws(CELRuntimeError) in
-        try Value(arguments.int128(0), as: type)
+      addFunction("\(type)", [other], type) { arguments throws(CELRuntimeError) in
+        try Value(arguments.int128Value(0), as: type)
       }
-      add("\(type)", [.double], type) { arguments throws(CELRuntimeError) in
-        let number = arguments.double(0)
+      addFunction("\(type)", [.double], type) { arguments throws(CELRuntimeError) in
+        let number = arguments.doubleValue(0)
         // Go's CEL reports an overflow for int(-2^63 as a double) and for the uint of any negative
         // double, even -0.5. Rules have to fail here where they fail in Kubernetes.
         let fits = type == .int ? number > Double(Int64.min) : number >= 0
         return try Value(
           fits ? Int128(exactly: number.rounded(.towardZero)) ?? .max : .max, as: type)
       }
-      add("double", [type], .double) { .double(Double($0.int128(0))) }
+      addFunction("double", [type], .double) { .double(Double($0.int128Value(0))) }
     }
-    add("int", [.timestamp], .int) { .int($0.timestamp(0).seconds) }
-    add("timestamp", [.int], .timestamp) { arguments throws(CELRuntimeError) in
-      try Value(arguments.int128(0) * Timestamp.second, as: .timestamp)
+    addFunction("int", [.timestamp], .int) { .int($0.timestampValue(0).seconds) }
+    addFunction("timestamp", [.int], .timestamp) { arguments throws(CELRuntimeError) in
+      try Value(arguments.int128Value(0) * Timestamp.second, as: .timestamp)
     }
     for type in [CELType.int, .uint, .double, .bool, .duration, .timestamp] {
-      add("string", [type], .string, resultSize: .atMost { _ in 35 }) { Value($0[0].plainText) }
+      addFunction("string", [type], .string, resultSize: .atMost { _ in 35 }) { Value($0[0].plainText) }
     }
-    add("bytes", [.string], .bytes, cost: Self.traversalCost, resultSize: .likeFirst) {
-      .bytes($0.bytes(0))
+    addFunction("bytes", [.string], .bytes, cost: Self.traversalCost, resultSize: .likeFirst) {
+      .bytes($0.bytesValue(0))
     }
-    add("string", [.bytes], .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+    addFunction("string", [.bytes], .string, cost: Self.traversalCost, resultSize: .likeFirst) {
       arguments throws(CELRuntimeError) in
-      guard arguments.bytes(0).utf8 != nil else {
+      guard arguments.bytesValue(0).utf8 != nil else {
         throw .failed("invalid UTF-8 in bytes, cannot convert to string")
       }
-      return .string(arguments.bytes(0))
+      return .string(arguments.bytesValue(0))
     }
     addStringConversion(.int) { Int64($0).map(Value.int) }
     addStringConversion(.uint) {
@@ -79,6 +79,6 @@ extension Library {
       let value = try convert(constant)
       return { _ in value }
     }
-    add("\(type)", overload)
+    addOverload("\(type)", overload)
   }
 }

@@ -27,14 +27,14 @@ private struct FormatValue: OpaqueValue {
 
   static let all: [FormatValue] = {
     let names = [
-      FormatValue("dns1123Label") { NameSyntax.validateLabel($0) },
+      FormatValue("dns1123Label") { NameSyntax.validateDNSLabel($0) },
       FormatValue("dns1123Subdomain") { NameSyntax.validateSubdomain($0) },
       FormatValue("dns1035Label") { NameSyntax.validateServiceName($0) },
     ]
     return names + names.map(\.prefix) + [
       FormatValue("qualifiedName") { NameSyntax.validateQualifiedName($0) },
       FormatValue("labelValue") { NameSyntax.validateLabelValue($0) },
-      FormatValue("uri") { Library.validationError(forURL: $0).map { [$0] } ?? [] },
+      FormatValue("uri") { FunctionLibrary.validationError(forURL: $0).map { [$0] } ?? [] },
       FormatValue(.uuid, message: "does not match the UUID format"),
       FormatValue(.byte, message: "invalid base64"),
       FormatValue(.date, message: "invalid date"),
@@ -43,19 +43,19 @@ private struct FormatValue: OpaqueValue {
   }()
 }
 
-extension Library {
-  mutating func addFormats() {
+extension FunctionLibrary {
+  mutating func addFormatFunctions() {
     for format in FormatValue.all {
-      add("format.\(format.name)", [], FormatValue.type) { _ in .opaque(format) }
+      addFunction("format.\(format.name)", [], FormatValue.type) { _ in .opaque(format) }
     }
-    add("format.named", [.string], .optional(FormatValue.type)) { arguments in
-      .optional(FormatValue.all.first { $0.name == arguments.text(0) }.map { .opaque($0) })
+    addFunction("format.named", [.string], .optional(FormatValue.type)) { arguments in
+      .optional(FormatValue.all.first { $0.name == arguments.stringValue(0) }.map { .opaque($0) })
     }
-    add(
+    addFunction(
       ".validate", [FormatValue.type, .string], .optional(.list(.string)),
-      cost: { Cost.ofTraversal(over: $0[1]) }
+      cost: { EvaluationCost.ofTraversal(over: $0[1]) }
     ) { arguments in
-      let violations = arguments.opaque(0, FormatValue.self).violations(arguments.text(1))
+      let violations = arguments.opaqueValue(0, FormatValue.self).violations(arguments.stringValue(1))
       return .optional(violations.isEmpty ? nil : Value(violations.map { Value($0) }))
     }
   }

@@ -1,23 +1,23 @@
 import Base
 
-extension Library {
+extension FunctionLibrary {
   static let orderedTypes: [CELType] = [
     .int, .uint, .double, .bool, .string, .bytes, .duration, .timestamp,
   ]
 
   /// Adds comparisons, indexes, `in` and `size`.
   mutating func addOperators() {
-    let comparisonCost: Overload.SizeFunction = { Cost.ofTraversal(over: min($0[0], $0[1])) }
-    add("!_", [.bool], .bool) { .bool($0[0].equals(.bool(false))) }
-    add("_==_", [.first, .first], .bool, cost: comparisonCost) { .bool($0[0].equals($0[1])) }
-    add("_!=_", [.first, .first], .bool, cost: comparisonCost) { .bool(!$0[0].equals($0[1])) }
+    let comparisonCost: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: min($0[0], $0[1])) }
+    addFunction("!_", [.bool], .bool) { .bool($0[0].equals(.bool(false))) }
+    addFunction("_==_", [.first, .first], .bool, cost: comparisonCost) { .bool($0[0].equals($0[1])) }
+    addFunction("_!=_", [.first, .first], .bool, cost: comparisonCost) { .bool(!$0[0].equals($0[1])) }
     let numbers = Self.orderedTypes.prefix(3)
     let pairs =
       numbers.flatMap { left in numbers.map { [left, $0] } }
       + Self.orderedTypes.dropFirst(3).map { [$0, $0] }
     for (name, orders) in [("_<_", [-1]), ("_<=_", [-1, 0]), ("_>_", [1]), ("_>=_", [0, 1])] {
       for pair in pairs {
-        add(name, pair, .bool, cost: comparisonCost) {
+        addFunction(name, pair, .bool, cost: comparisonCost) {
           .bool($0[0].order(relativeTo: $0[1]).map(orders.contains) ?? false)
         }
       }
@@ -36,27 +36,27 @@ extension Library {
         }
         // A long key must be hashed, which the Kubernetes estimate omits.
         index.runtimeCost = { ($0[1].size / 100).rounded(.down) }
-        add(name, index)
+        addOverload(name, index)
       }
     }
-    add("@in", [.first, .list(.first)], .bool, cost: { $0[1] }) {
-      .bool($0.items(1).contains(where: $0[0].equals))
+    addFunction("@in", [.first, .list(.first)], .bool, cost: { $0[1] }) {
+      .bool($0.listItems(1).contains(where: $0[0].equals))
     }
     var hasKey = Overload(parameters: [.first, .map(.first, .second)], result: .bool) {
-      .bool($0.map(1)[$0[0]] != nil)
+      .bool($0.mapValue(1)[$0[0]] != nil)
     }
     hasKey.runtimeCost = { ($0[0].size / 100).rounded(.down) }
-    add("@in", hasKey)
+    addOverload("@in", hasKey)
     for name in ["size", ".size"] {
       var stringSize = Overload(parameters: [.string], result: .int) {
-        .int(Int64($0.bytes(0).scalarCount))
+        .int(Int64($0.bytesValue(0).scalarCount))
       }
       // The Kubernetes estimate is 1, regardless of the string's length.
       stringSize.runtimeCost = { ($0[0].size / 1000).rounded(.down) }
-      add(name, stringSize)
-      add(name, [.bytes], .int) { .int(Int64($0.bytes(0).count)) }
-      add(name, [.list(.first)], .int) { .int(Int64($0.items(0).count)) }
-      add(name, [.map(.first, .second)], .int) { .int(Int64($0.map(0).entries.count)) }
+      addOverload(name, stringSize)
+      addFunction(name, [.bytes], .int) { .int(Int64($0.bytesValue(0).count)) }
+      addFunction(name, [.list(.first)], .int) { .int(Int64($0.listItems(0).count)) }
+      addFunction(name, [.map(.first, .second)], .int) { .int(Int64($0.mapValue(0).entries.count)) }
     }
   }
 }

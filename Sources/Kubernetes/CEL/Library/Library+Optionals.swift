@@ -1,14 +1,14 @@
-extension Library {
+extension FunctionLibrary {
   /// Adds the functions for optional values. The checker implements `or` and `orValue`.
-  mutating func addOptionals() {
-    add("optional.of", [.first], .optional(.first), resultSize: .likeFirst) { .optional($0[0]) }
-    add("optional.ofNonZeroValue", [.first], .optional(.first), resultSize: .likeFirst) {
+  mutating func addOptionalFunctions() {
+    addFunction("optional.of", [.first], .optional(.first), resultSize: .likeFirst) { .optional($0[0]) }
+    addFunction("optional.ofNonZeroValue", [.first], .optional(.first), resultSize: .likeFirst) {
       .optional($0[0].isZero ? nil : $0[0])
     }
-    add("optional.none", [], .optional(.dyn), resultSize: .atMost { _ in 0 }) { _ in .optional(nil)
+    addFunction("optional.none", [], .optional(.dyn), resultSize: .atMost { _ in 0 }) { _ in .optional(nil)
     }
-    add(".hasValue", [.optional(.first)], .bool) { .bool($0.optionalValue(0) != nil) }
-    add(".value", [.optional(.first)], .first, resultSize: .likeFirst) {
+    addFunction(".hasValue", [.optional(.first)], .bool) { .bool($0.optionalValue(0) != nil) }
+    addFunction(".value", [.optional(.first)], .first, resultSize: .likeFirst) {
       arguments throws(CELRuntimeError) in
       guard let value = arguments.optionalValue(0) else {
         throw .failed("optional.none() dereference")

@@ -1,29 +1,29 @@
 import Base
 import Regex
 
-extension Library {
+extension FunctionLibrary {
   /// Adds `matches`, `find` and `findAll`.
-  mutating func addPatterns() {
+  mutating func addRegexFunctions() {
     for name in ["matches", ".matches"] {
-      addSearch(name, .bool) { .bool($0.matches(in: $1.bytes(0))) }
+      addRegexFunction(name, .bool) { .bool($0.matches(in: $1.bytesValue(0))) }
     }
-    addSearch(".find", .string) { pattern, arguments in
-      .string(arguments.bytes(0)[pattern.ranges(in: arguments.bytes(0), limit: 1).first ?? 0..<0])
+    addRegexFunction(".find", .string) { pattern, arguments in
+      .string(arguments.bytesValue(0)[pattern.matchRanges(in: arguments.bytesValue(0), limit: 1).first ?? 0..<0])
     }
     for extraParameters in [[], [CELType.int]] {
-      addSearch(".findAll", extraParameters: extraParameters, .list(.string)) {
+      addRegexFunction(".findAll", extraParameters: extraParameters, .list(.string)) {
         pattern, arguments in
-        let limit = extraParameters.isEmpty || arguments.int(2) < 0 ? .max : Int(arguments.int(2))
+        let limit = extraParameters.isEmpty || arguments.intValue(2) < 0 ? .max : Int(arguments.intValue(2))
         return Value(
-          pattern.ranges(in: arguments.bytes(0), limit: limit).map {
-            .string(arguments.bytes(0)[$0])
+          pattern.matchRanges(in: arguments.bytesValue(0), limit: limit).map {
+            .string(arguments.bytesValue(0)[$0])
           })
       }
     }
   }
 
   /// Adds a regular expression function. A constant pattern is compiled only once.
-  private mutating func addSearch(
+  private mutating func addRegexFunction(
     _ name: String, extraParameters: [CELType] = [], _ result: CELType,
     _ search: @escaping @Sendable (Pattern, Arguments) -> Value
   ) {
@@ -37,7 +37,7 @@ extension Library {
     }
     var overload = Overload(
       parameters: [.string, .string] + extraParameters, result: result,
-      cost: { Cost.ofTraversal(over: $0[0] + 1) * ($0[1] / 4).rounded(.up) },
+      cost: { EvaluationCost.ofTraversal(over: $0[0] + 1) * ($0[1] / 4).rounded(.up) },
       resultSize: .atMost { $0[0] }
     ) { arguments throws(CELRuntimeError) in search(try compile(arguments[1]), arguments) }
     overload.specializer = .init(
@@ -47,6 +47,6 @@ extension Library {
       let pattern = try compile(constant)
       return { search(pattern, $0) }
     }
-    add(name, overload)
+    addOverload(name, overload)
   }
 }

@@ -26,18 +26,18 @@ extension CELType {
   public static let quantity = QuantityValue.type
 }
 
-extension Library {
-  mutating func addQuantities() {
+extension FunctionLibrary {
+  mutating func addQuantityFunctions() {
     let type = QuantityValue.type
     @Sendable func quantityArgument(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
-      arguments.opaque(index, QuantityValue.self)
+      arguments.opaqueValue(index, QuantityValue.self)
     }
-    add("isQuantity", [.string], .bool, cost: Self.traversalCost) {
-      .bool(Quantity($0.text(0)) != nil)
+    addFunction("isQuantity", [.string], .bool, cost: Self.traversalCost) {
+      .bool(Quantity($0.stringValue(0)) != nil)
     }
-    add("quantity", [.string], type, cost: Self.traversalCost, resultSize: .likeFirst) {
+    addFunction("quantity", [.string], type, cost: Self.traversalCost, resultSize: .likeFirst) {
       arguments throws(CELRuntimeError) in
-      let text = arguments.text(0)
+      let text = arguments.stringValue(0)
       guard let amount = Quantity(text) else {
         throw .failed(
           "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -46,38 +46,38 @@ extension Library {
       return .opaque(
         QuantityValue(amount: amount, hasFraction: text.contains(".") && text.hasSuffix("i")))
     }
-    add("sign", [type], .int) {
+    addFunction("sign", [type], .int) {
       .int(quantityArgument($0).amount.isZero ? 0 : quantityArgument($0).amount.isNegative ? -1 : 1)
     }
-    add(".isInteger", [type], .bool) { .bool(quantityArgument($0).integer != nil) }
-    add(".asInteger", [type], .int) { arguments throws(CELRuntimeError) in
+    addFunction(".isInteger", [type], .bool) { .bool(quantityArgument($0).integer != nil) }
+    addFunction(".asInteger", [type], .int) { arguments throws(CELRuntimeError) in
       guard let number = quantityArgument(arguments).integer else {
         throw .failed("cannot convert value to integer")
       }
       return .int(number)
     }
-    add(".asApproximateFloat", [type], .double) {
+    addFunction(".asApproximateFloat", [type], .double) {
       .double(quantityArgument($0).amount.approximation)
     }
-    add(".isLessThan", [type, type], .bool) {
+    addFunction(".isLessThan", [type, type], .bool) {
       .bool(quantityArgument($0).amount < quantityArgument($0, 1).amount)
     }
-    add(".isGreaterThan", [type, type], .bool) {
+    addFunction(".isGreaterThan", [type, type], .bool) {
       .bool(quantityArgument($0).amount > quantityArgument($0, 1).amount)
     }
-    add(".compareTo", [type, type], .int) {
+    addFunction(".compareTo", [type, type], .int) {
       .int(
         quantityArgument($0) == quantityArgument($0, 1)
           ? 0 : quantityArgument($0).amount < quantityArgument($0, 1).amount ? -1 : 1)
     }
     for other in [type, .int] {
       for name in [".add", ".sub"] {
-        add(name, [type, other], type, resultSize: .likeFirst) {
+        addFunction(name, [type, other], type, resultSize: .likeFirst) {
           arguments throws(CELRuntimeError) in
           let (left, right) = (
             quantityArgument(arguments),
             other == .int
-              ? QuantityValue(amount: Quantity(arguments.int(1))) : quantityArgument(arguments, 1)
+              ? QuantityValue(amount: Quantity(arguments.intValue(1))) : quantityArgument(arguments, 1)
           )
           guard
             let amount = name == ".add"

@@ -1,60 +1,60 @@
 import Base
 
-extension Library {
+extension FunctionLibrary {
   /// Adds the string functions: the CEL built-ins, and version 2 of the strings extension.
-  mutating func addStrings() {
+  mutating func addStringFunctions() {
     let (one, two): ([CELType], [CELType]) = ([.string], [.string, .string])
-    let secondArgumentCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[1]) }
-    add(".startsWith", two, .bool, cost: secondArgumentCost) {
-      .bool($0.bytes(0).hasPrefix($0.bytes(1)))
+    let secondArgumentCost: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: $0[1]) }
+    addFunction(".startsWith", two, .bool, cost: secondArgumentCost) {
+      .bool($0.bytesValue(0).hasPrefix($0.bytesValue(1)))
     }
-    add(".endsWith", two, .bool, cost: secondArgumentCost) {
-      .bool($0.bytes(0).dropFirst(max(0, $0.bytes(0).count - $0.bytes(1).count)) == $0.bytes(1))
+    addFunction(".endsWith", two, .bool, cost: secondArgumentCost) {
+      .bool($0.bytesValue(0).dropFirst(max(0, $0.bytesValue(0).count - $0.bytesValue(1).count)) == $0.bytesValue(1))
     }
-    add(
+    addFunction(
       ".contains", two, .bool,
-      cost: { Cost.ofTraversal(over: $0[0]) * Cost.ofTraversal(over: $0[1]) }
+      cost: { EvaluationCost.ofTraversal(over: $0[0]) * EvaluationCost.ofTraversal(over: $0[1]) }
     ) {
-      .bool($0.bytes(1).isEmpty || !$0.bytes(0).occurrences(of: $0.bytes(1)).isEmpty)
+      .bool($0.bytesValue(1).isEmpty || !$0.bytesValue(0).occurrences(of: $0.bytesValue(1)).isEmpty)
     }
     for (name, letters) in [
       (".lowerAscii", UInt8(ascii: "A")...UInt8(ascii: "Z")),
       (".upperAscii", UInt8(ascii: "a")...UInt8(ascii: "z")),
     ] {
-      add(name, one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
-        .string(Bytes($0.bytes(0).array.map { letters.contains($0) ? $0 ^ 0x20 : $0 }))
+      addFunction(name, one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+        .string(Bytes($0.bytesValue(0).array.map { letters.contains($0) ? $0 ^ 0x20 : $0 }))
       }
     }
-    add(".trim", one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
-      var scalars = $0.text(0).unicodeScalars.drop { $0.properties.isWhitespace }
+    addFunction(".trim", one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+      var scalars = $0.stringValue(0).unicodeScalars.drop { $0.properties.isWhitespace }
       while scalars.last?.properties.isWhitespace == true { scalars = scalars.dropLast() }
       return Value(String(scalars))
     }
-    add(
+    addFunction(
       "strings.quote", one, .string, cost: Self.traversalCost, resultSize: .atMost { 2 * $0[0] + 2 }
     ) {
-      Value(Value.quoted($0.bytes(0)))
+      Value(Value.quoted($0.bytesValue(0)))
     }
     var format = Overload(
       parameters: [.string, .list(.dyn)], result: .string, cost: Self.traversalCost
     ) {
       arguments throws(CELRuntimeError) in
       Value(
-        try TextFormat(arguments.bytes(0), argumentCount: arguments.items(1).count).text(
-          of: arguments.items(1)))
+        try FormatString(arguments.bytesValue(0), argumentCount: arguments.listItems(1).count).formattedText(
+          of: arguments.listItems(1)))
     }
     format.runtimeCost = { 10 * $0[1].size }
-    add(".format", format)
+    addOverload(".format", format)
     addIndexFunctions()
     addSplitReplaceJoin()
   }
 
   private mutating func addIndexFunctions() {
     /// Returns the byte offset of the scalar position in an argument.
-    @Sendable func offset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
+    @Sendable func byteOffset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
       throws(CELRuntimeError) -> Int
     {
-      let position = arguments.int(index)
+      let position = arguments.intValue(index)
       guard (0..<Int64(offsets.count)).contains(position) else {
         throw .failed("index out of range: \(position)")
       }
@@ -62,32 +62,32 @@ extension Library {
     }
     addWithRuntimeCost(".charAt", [.string, .int], .string, resultSize: .atMost { _ in 4 }) {
       arguments throws(CELRuntimeError) in
-      let rest = arguments.bytes(0).dropFirst(
-        try offset(1, arguments, arguments.bytes(0).scalarOffsets))
+      let rest = arguments.bytesValue(0).dropFirst(
+        try byteOffset(1, arguments, arguments.bytesValue(0).scalarOffsets))
       return .string(rest.isEmpty ? rest : rest.prefix(rest.scalarOffsets[1]))
     }
     for parameters in [[CELType.string, .int], [.string, .int, .int]] {
-      add(".substring", parameters, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+      addFunction(".substring", parameters, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
         arguments throws(CELRuntimeError) in
-        let (text, offsets) = (arguments.bytes(0), arguments.bytes(0).scalarOffsets)
-        if parameters.count == 3, arguments.int(1) > arguments.int(2) {
+        let (text, offsets) = (arguments.bytesValue(0), arguments.bytesValue(0).scalarOffsets)
+        if parameters.count == 3, arguments.intValue(1) > arguments.intValue(2) {
           throw .failed(
-            "invalid substring range. start: \(arguments.int(1)), end: \(arguments.int(2))")
+            "invalid substring range. start: \(arguments.intValue(1)), end: \(arguments.intValue(2))")
         }
-        let start = try offset(1, arguments, offsets)
+        let start = try byteOffset(1, arguments, offsets)
         return .string(
-          text[start..<(parameters.count == 3 ? try offset(2, arguments, offsets) : text.count)])
+          text[start..<(parameters.count == 3 ? try byteOffset(2, arguments, offsets) : text.count)])
       }
     }
     for parameters in [[CELType.string, .string], [.string, .string, .int]] {
       for isLast in [false, true] {
-        add(isLast ? ".lastIndexOf" : ".indexOf", parameters, .int, cost: Self.traversalCost) {
+        addFunction(isLast ? ".lastIndexOf" : ".indexOf", parameters, .int, cost: Self.traversalCost) {
           arguments throws(CELRuntimeError) in
-          let text = arguments.bytes(0)
+          let text = arguments.bytesValue(0)
           let from =
             parameters.count == 3
-            ? try offset(2, arguments, text.scalarOffsets) : isLast ? text.count : 0
-          let all = text.occurrences(of: arguments.bytes(1))
+            ? try byteOffset(2, arguments, text.scalarOffsets) : isLast ? text.count : 0
+          let all = text.occurrences(of: arguments.bytesValue(1))
           let found = isLast ? all.last { $0 <= from } : all.first { $0 >= from }
           return .int(Int64(found.map { text.prefix($0).scalarCount } ?? -1))
         }
@@ -97,21 +97,21 @@ extension Library {
 
   /// Adds `split`, `replace` and `join`. A negative or missing limit means no limit.
   private mutating func addSplitReplaceJoin() {
-    let twoPasses: Overload.SizeFunction = { Cost.ofTraversal(over: 2 * $0[0]) }
-    @Sendable func limit(_ index: Int, _ arguments: Arguments) -> Int {
-      index < arguments.values.count && arguments.int(index) >= 0 ? Int(arguments.int(index)) : .max
+    let twoPasses: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: 2 * $0[0]) }
+    @Sendable func limitArgument(_ index: Int, _ arguments: Arguments) -> Int {
+      index < arguments.values.count && arguments.intValue(index) >= 0 ? Int(arguments.intValue(index)) : .max
     }
     for extraParameters in [[], [CELType.int]] {
-      add(
+      addFunction(
         ".split", [.string, .string] + extraParameters, .list(.string), cost: twoPasses,
         resultSize: .split
       ) { arguments in
-        let (text, separator, count) = (arguments.bytes(0), arguments.bytes(1), limit(2, arguments))
+        let (text, separator, count) = (arguments.bytesValue(0), arguments.bytesValue(1), limitArgument(2, arguments))
         guard count > 0, !(text.isEmpty && separator.isEmpty) else { return Value([]) }
         let offsets = text.occurrences(of: separator, overlapping: false)
         let cuts = separator.isEmpty ? offsets.dropFirst().dropLast() : offsets[...]
         return Value(
-          text.pieces(around: cuts.prefix(count - 1), ofLength: separator.count).map(Value.string))
+          text.splitParts(around: cuts.prefix(count - 1), ofLength: separator.count).map(Value.string))
       }
       var replace = Overload(
         parameters: [.string, .string, .string] + extraParameters, result: .string, cost: twoPasses,
@@ -120,17 +120,17 @@ extension Library {
             ? $0[0] + ($0[0] + 1) * $0[2] : max($0[0], ($0[0] / $0[1]).rounded(.up) * $0[2])
         }
       ) { arguments in
-        let (text, old) = (arguments.bytes(0), arguments.bytes(1))
-        let offsets = text.occurrences(of: old, overlapping: false).prefix(limit(3, arguments))
+        let (text, old) = (arguments.bytesValue(0), arguments.bytesValue(1))
+        let offsets = text.occurrences(of: old, overlapping: false).prefix(limitArgument(3, arguments))
         return .string(
-          Bytes(text.pieces(around: offsets, ofLength: old.count), separator: arguments.bytes(2)))
+          Bytes(text.splitParts(around: offsets, ofLength: old.count), separator: arguments.bytesValue(2)))
       }
       // The result may be far longer than the arguments.
       replace.runtimeCost = {
         ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(
           .down)
       }
-      add(".replace", replace)
+      addOverload(".replace", replace)
     }
     for extraParameters in [[], [CELType.string]] {
       var join = Overload(
@@ -139,17 +139,17 @@ extension Library {
       ) {
         arguments throws(CELRuntimeError) in
         var texts: [Bytes] = []
-        for item in arguments.items(0) {
+        for item in arguments.listItems(0) {
           guard case .string(let text) = item else { throw .noOverload }
           texts.append(text)
         }
         return .string(
-          Bytes(texts, separator: extraParameters.isEmpty ? Bytes() : arguments.bytes(1)))
+          Bytes(texts, separator: extraParameters.isEmpty ? Bytes() : arguments.bytesValue(1)))
       }
       join.runtimeCost = {
         ($0[0].size * (100 + ($0.dropFirst().first?.size ?? 0)) / 100).rounded(.down)
       }
-      add(".join", join)
+      addOverload(".join", join)
     }
   }
 }

@@ -1,9 +1,9 @@
 import Base
 
-extension Library {
+extension FunctionLibrary {
   /// Adds the accessors for timestamps and durations. A zone is `UTC` or an offset such as
   /// `+02:00`.
-  mutating func addTimes() {
+  mutating func addTimeFunctions() {
     let day: Int64 = 86_400
     let parts: [(String, @Sendable (CivilTime, _ seconds: Int64) -> Int64)] = [
       ("getFullYear", { time, _ in time.year }), ("getMonth", { time, _ in Int64(time.month - 1) }),
@@ -22,12 +22,12 @@ extension Library {
     ]
     for (name, part) in parts {
       for parameters in [[CELType.timestamp], [.timestamp, .string]] {
-        add("." + name, parameters, .int) { arguments throws(CELRuntimeError) in
-          let zone = parameters.count == 2 ? arguments.text(1) : "UTC"
-          guard let offset = zone == "UTC" ? 0 : Timestamp.offset(of: zone) else {
+        addFunction("." + name, parameters, .int) { arguments throws(CELRuntimeError) in
+          let zone = parameters.count == 2 ? arguments.stringValue(1) : "UTC"
+          guard let offset = zone == "UTC" ? 0 : Timestamp.utcOffsetSeconds(of: zone) else {
             throw .failed("unknown time zone \(zone)")
           }
-          let time = arguments.timestamp(0)
+          let time = arguments.timestampValue(0)
           let local = WallTime(
             milliseconds: (time.seconds + offset) * 1000
               + Int64(time.subsecondNanoseconds / 1_000_000))
@@ -39,7 +39,7 @@ extension Library {
       ("getHours", 3_600_000), ("getMinutes", 60_000), ("getSeconds", 1000), ("getMilliseconds", 1),
     ]
     for (name, milliseconds) in units {
-      add("." + name, [.duration], .int) { .int($0.int(0) / 1_000_000 / milliseconds) }
+      addFunction("." + name, [.duration], .int) { .int($0.intValue(0) / 1_000_000 / milliseconds) }
     }
   }
 

@@ -13,11 +13,11 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
   private let query: Substring
 
   init(_ text: String) throws(CELRuntimeError) {
-    func failure(_ reason: String) -> CELRuntimeError {
+    func parseError(_ reason: String) -> CELRuntimeError {
       .failed(Self.errorPrefix + "parse \(Value.quoted(Bytes(text))): \(reason)")
     }
     guard !text.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
-      throw failure("net/url: invalid control character in URL")
+      throw parseError("net/url: invalid control character in URL")
     }
     description = text
     let withoutFragment = text.prefix { $0 != "#" }
@@ -29,7 +29,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
     }
     guard path.first == "/" else {
       guard !scheme.isEmpty else {
-        throw failure(text.isEmpty ? "empty url" : "invalid URI for request")
+        throw parseError(text.isEmpty ? "empty url" : "invalid URI for request")
       }
       // A URL such as mailto:somebody has no slash after its scheme, and so it has no path.
       path = ""
@@ -43,13 +43,13 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
       )
     }
     if let invalid = host.first(where: " \"<>\\^`{|}".contains) {
-      throw failure("invalid character \"\(invalid)\" in host name")
+      throw parseError("invalid character \"\(invalid)\" in host name")
     }
-    guard host.first != "[" || host.contains("]") else { throw failure("missing ']' in host") }
+    guard host.first != "[" || host.contains("]") else { throw parseError("missing ']' in host") }
     guard port.allSatisfy({ $0.isASCII && $0.isNumber }) else {
-      throw failure("invalid port \":\(port)\" after host")
+      throw parseError("invalid port \":\(port)\" after host")
     }
-    guard Self.unescaped(path) != nil else { throw failure("invalid URL escape") }
+    guard Self.unescaped(path) != nil else { throw parseError("invalid URL escape") }
   }
 
   private var colon: String.Index? {
@@ -91,7 +91,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
   }
 }
 
-extension Library {
+extension FunctionLibrary {
   /// Returns the reason that a string is not a valid URL, or nil if it is valid.
   static func validationError(forURL text: String) -> String? {
     do {
@@ -102,7 +102,7 @@ extension Library {
     }
   }
 
-  mutating func addURLs() {
+  mutating func addURLFunctions() {
     addParser("url", test: "isURL", resultSize: .likeFirst, URLValue.init)
     let parts: [(String, CELType, @Sendable (URLValue) -> Value)] = [
       (".getScheme", .string, { Value($0.scheme) }), (".getHost", .string, { Value($0.host) }),
@@ -114,10 +114,10 @@ extension Library {
       var overload = Overload(
         parameters: [URLValue.type], result: result, resultSize: .atMost { 3 * $0[0] }
       ) {
-        part($0.opaque(0, URLValue.self))
+        part($0.opaqueValue(0, URLValue.self))
       }
       overload.runtimeCost = { Double($0[0].plainText.utf8.count / 100) }
-      add(name, overload)
+      addOverload(name, overload)
     }
   }
 }

@@ -1,7 +1,7 @@
 import Base
 
 /// The functions that expressions may call.
-public struct Library: Sendable {
+public struct FunctionLibrary: Sendable {
   private var overloads: [String: [Overload]] = [:]
   /// The names of the opaque types that expressions may reference.
   private(set) var opaqueTypes: Set<String> = []
@@ -11,22 +11,22 @@ public struct Library: Sendable {
 
   /// The CEL built-in functions, and those that Kubernetes adds for strings, lists, sets, optional
   /// values, URLs, quantities, addresses, named formats and semantic versions.
-  public static let kubernetes: Library = {
-    var library = Library()
+  public static let kubernetes: FunctionLibrary = {
+    var library = FunctionLibrary()
     library.addOperators()
-    library.addArithmetic()
+    library.addArithmeticOperators()
     library.addConversions()
-    library.addTimes()
-    library.addStrings()
-    library.addPatterns()
-    library.addLists()
+    library.addTimeFunctions()
+    library.addStringFunctions()
+    library.addRegexFunctions()
+    library.addListFunctions()
     library.addListTransforms()
-    library.addOptionals()
-    library.addURLs()
-    library.addQuantities()
-    library.addAddresses()
-    library.addFormats()
-    library.addVersions()
+    library.addOptionalFunctions()
+    library.addURLFunctions()
+    library.addQuantityFunctions()
+    library.addAddressFunctions()
+    library.addFormatFunctions()
+    library.addSemverFunctions()
     return library
   }()
 
@@ -34,19 +34,19 @@ public struct Library: Sendable {
 
   /// Adds a function. A name that starts with a dot declares a method of the first parameter:
   /// `a.size()`.
-  mutating func add(
+  mutating func addFunction(
     _ name: String, _ parameters: [CELType], _ result: CELType,
     cost: @escaping Overload.SizeFunction = { _ in 1 },
     resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
   ) {
-    add(
+    addOverload(
       name,
       Overload(
         parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body)
     )
   }
 
-  mutating func add(_ name: String, _ overload: Overload) {
+  mutating func addOverload(_ name: String, _ overload: Overload) {
     var overload = overload
     overload.isMember = name.hasPrefix(bytes: ".")
     overloads[String(name.dropFirst(overload.isMember ? 1 : 0)), default: []].append(overload)
@@ -61,10 +61,10 @@ public struct Library: Sendable {
   ) {
     addWithRuntimeCost(name, [.string], Kind.type, resultSize: resultSize) {
       arguments throws(CELRuntimeError) in
-      .opaque(try parse(arguments.text(0)))
+      .opaque(try parse(arguments.stringValue(0)))
     }
     addWithRuntimeCost(test, [.string], .bool) { arguments in
-      .bool((try? parse(arguments.text(0))) != nil)
+      .bool((try? parse(arguments.stringValue(0))) != nil)
     }
   }
 
@@ -77,12 +77,12 @@ public struct Library: Sendable {
   ) {
     var overload = Overload(
       parameters: parameters, result: result, resultSize: resultSize, body: body)
-    overload.runtimeCost = { max(0, Cost.ofTraversal(over: $0[0].size) - 1) }
-    add(name, overload)
+    overload.runtimeCost = { max(0, EvaluationCost.ofTraversal(over: $0[0].size) - 1) }
+    addOverload(name, overload)
   }
 
   /// The cost of a function that traverses its first argument once.
-  static let traversalCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[0]) }
+  static let traversalCost: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: $0[0]) }
 }
 
 /// One signature of a function, with its implementation and its cost.
@@ -120,7 +120,7 @@ struct Overload: Sendable {
   }
 
   /// Returns an overload without an implementation, for use by the checker only.
-  static func signature(_ parameters: [CELType], _ result: CELType, isMember: Bool = false)
+  static func signatureOnly(_ parameters: [CELType], _ result: CELType, isMember: Bool = false)
     -> Overload
   {
     Overload(parameters: parameters, result: result, isMember: isMember) {
@@ -129,7 +129,7 @@ struct Overload: Sendable {
   }
 
   /// Returns the result type, or nil if arguments of these types do not match.
-  func result(for arguments: [CELType]) -> CELType? {
+  func resultType(for arguments: [CELType]) -> CELType? {
     var bindings: [String: CELType] = [:]
     guard arguments.count == parameters.count,
       zip(parameters, arguments).allSatisfy({ $0.accepts($1, &bindings) })
@@ -150,59 +150,59 @@ struct Arguments {
 
   subscript(index: Int) -> Value { values[index] }
 
-  func int(_ index: Int) -> Int64 {
+  func intValue(_ index: Int) -> Int64 {
     switch values[index] {
     case .int(let number), .duration(let number): number
-    default: mismatch(index)
+    default: trapOnTypeMismatch(index)
     }
   }
 
-  func double(_ index: Int) -> Double {
-    if case .double(let number) = values[index] { number } else { mismatch(index) }
+  func doubleValue(_ index: Int) -> Double {
+    if case .double(let number) = values[index] { number } else { trapOnTypeMismatch(index) }
   }
 
   /// Returns an `int`, a `uint`, or the nanoseconds of a time, widened to avoid overflow.
-  func int128(_ index: Int) -> Int128 {
+  func int128Value(_ index: Int) -> Int128 {
     switch values[index] {
     case .int(let number), .duration(let number): Int128(number)
     case .uint(let number): Int128(number)
     case .timestamp(let time): time.nanoseconds
-    default: mismatch(index)
+    default: trapOnTypeMismatch(index)
     }
   }
 
-  func bytes(_ index: Int) -> Bytes {
+  func bytesValue(_ index: Int) -> Bytes {
     switch values[index] {
     case .string(let bytes), .bytes(let bytes): bytes
-    default: mismatch(index)
+    default: trapOnTypeMismatch(index)
     }
   }
 
-  func text(_ index: Int) -> String { bytes(index).text }
+  func stringValue(_ index: Int) -> String { bytesValue(index).text }
 
-  func items(_ index: Int) -> [Value] { list(index).items }
+  func listItems(_ index: Int) -> [Value] { listValue(index).items }
 
-  func list(_ index: Int) -> ValueList {
-    if case .list(let list) = values[index] { list } else { mismatch(index) }
+  func listValue(_ index: Int) -> ValueList {
+    if case .list(let list) = values[index] { list } else { trapOnTypeMismatch(index) }
   }
 
-  func map(_ index: Int) -> ValueMap {
-    if case .map(let map) = values[index] { map } else { mismatch(index) }
+  func mapValue(_ index: Int) -> ValueMap {
+    if case .map(let map) = values[index] { map } else { trapOnTypeMismatch(index) }
   }
 
   func optionalValue(_ index: Int) -> Value? {
-    if case .optional(let value) = values[index] { value } else { mismatch(index) }
+    if case .optional(let value) = values[index] { value } else { trapOnTypeMismatch(index) }
   }
 
-  func timestamp(_ index: Int) -> Timestamp {
-    if case .timestamp(let time) = values[index] { time } else { mismatch(index) }
+  func timestampValue(_ index: Int) -> Timestamp {
+    if case .timestamp(let time) = values[index] { time } else { trapOnTypeMismatch(index) }
   }
 
-  func opaque<Kind: OpaqueValue>(_ index: Int, _: Kind.Type) -> Kind {
-    if case .opaque(let value as Kind) = values[index] { value } else { mismatch(index) }
+  func opaqueValue<Kind: OpaqueValue>(_ index: Int, _: Kind.Type) -> Kind {
+    if case .opaque(let value as Kind) = values[index] { value } else { trapOnTypeMismatch(index) }
   }
 
-  private func mismatch(_ index: Int) -> Never {
+  private func trapOnTypeMismatch(_ index: Int) -> Never {
     preconditionFailure(
       "an overload asks for the type that it has declared, not for a \(values[index].typeName)")
   }

@@ -12,35 +12,35 @@ public enum StringFormat: String, Sendable {
 
   public func accepts(_ text: String) -> Bool {
     switch self {
-    case .uri: Library.validationError(forURL: text) == nil
+    case .uri: FunctionLibrary.validationError(forURL: text) == nil
     case .hostname: Self.isHostName(text)
-    case .ipv4: text.contains(".") && Self.addressBits(text) != nil
+    case .ipv4: text.contains(".") && Self.addressBitWidth(text) != nil
     case .ipv6: IPv6Address(text) != nil
     case .cidr: Self.isCIDR(text)
     case .isbn: Self.isbn10.accepts(text) || Self.isbn13.accepts(text)
     case .isbn10, .isbn13: Self.isISBN(text, length: self == .isbn10 ? 10 : 13)
     case .creditcard: Self.isCardNumber(text)
-    case .byte, .date, .duration, .datetime: value(of: text) != nil
+    case .byte, .date, .duration, .datetime: typedValue(of: text) != nil
     case .bsonobjectid, .email, .mac, .uuid, .uuid3, .uuid4, .uuid5, .ssn, .hexcolor, .rgbcolor:
-      matches(text)
+      matchesPattern(text)
     }
   }
 
   /// Returns the bytes, timestamp or duration that a rule sees for a string of this format. Returns
   /// nil for an invalid string, and for formats that rules see as strings.
-  public func value(of text: String) -> Value? {
+  public func typedValue(of text: String) -> Value? {
     if self == .byte { return Base64.decode(text).map(Value.bytes) }
     if self == .date { return Timestamp(text + "T00:00:00Z").map(Value.timestamp) }
     if self == .datetime { return Timestamp(text.uppercased()).map(Value.timestamp) }
     return self == .duration ? Value(goDuration: text) ?? Self.parseVerboseDuration(text) : nil
   }
 
-  private func matches(_ text: String) -> Bool {
+  private func matchesPattern(_ text: String) -> Bool {
     Self.patterns[self]?.matches(in: Bytes(text)) == true
   }
 
   private static let patterns: [StringFormat: Pattern] = {
-    func uuid(_ version: String, _ variant: String) -> String {
+    func uuidPattern(_ version: String, _ variant: String) -> String {
       #"(?i)\h{8}-?\h{4}-?\#(version)\h{3}-?\#(variant)\h{3}-?\h{12}"#
     }
     let atoms = #"[^\x00-\x20\x7f"(),.:;<>@\[\\\]]+"#
@@ -51,8 +51,8 @@ public enum StringFormat: String, Sendable {
     let texts: [StringFormat: String] = [
       .bsonobjectid: #"\h{24}"#, .email: #"\s*(\#(address)|[^<>]*<\#(address)>)\s*"#,
       .mac: hardware.joined(separator: "|") + #"|((\h{4}\.){2,3}|(\h{4}\.){9})\h{4}"#,
-      .uuid: uuid(#"\h"#, #"\h"#), .uuid3: uuid("3", #"\h"#), .uuid4: uuid("4", "[89ab]"),
-      .uuid5: uuid("5", "[89ab]"), .ssn: #"\d{3}[- ]\d\d[- ]\d{4}"#,
+      .uuid: uuidPattern(#"\h"#, #"\h"#), .uuid3: uuidPattern("3", #"\h"#), .uuid4: uuidPattern("4", "[89ab]"),
+      .uuid5: uuidPattern("5", "[89ab]"), .ssn: #"\d{3}[- ]\d\d[- ]\d{4}"#,
       .hexcolor: #"#?(\h{3}){1,2}"#, .rgbcolor: #"rgb\(\#(level),\#(level),\#(level)\)"#,
       .hostname: #"[\pL\pS\d]([-\pL\pS\d]*[\pL\pS\d])?"#,
       .creditcard: #"4\d{12}(\d{3})?|(5[1-5]\d\d|6011|65\d\d|35\d\d)\d{12}"#
@@ -73,18 +73,18 @@ public enum StringFormat: String, Sendable {
   private static func isHostName(_ text: String) -> Bool {
     guard text.utf8.count <= 255 else { return false }
     let labels = text.split(byte: ".", omittingEmptySubsequences: false).map(String.init)
-    guard labels.allSatisfy({ $0.utf8.count <= 63 && hostname.matches($0) }), let last = labels.last
+    guard labels.allSatisfy({ $0.utf8.count <= 63 && hostname.matchesPattern($0) }), let last = labels.last
     else { return false }
     return labels.count == 1 || (last.count >= 2 && last.allSatisfy(\.isLetter))
   }
 
-  private static func addressBits(_ text: String) -> Int? {
+  private static func addressBitWidth(_ text: String) -> Int? {
     IPv4Address(text) != nil ? 32 : IPv6Address(text) != nil ? 128 : nil
   }
 
   private static func isCIDR(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
-    guard parts.count == 2, let bits = addressBits(String(parts[0])),
+    guard parts.count == 2, let bits = addressBitWidth(String(parts[0])),
       parts[1].allSatisfy(\.isNumber), let length = Int(parts[1])
     else { return false }
     return length <= bits
@@ -107,7 +107,7 @@ public enum StringFormat: String, Sendable {
   /// Validates the Luhn check digit. Characters other than digits are ignored.
   private static func isCardNumber(_ text: String) -> Bool {
     let digits = text.utf8.filter { (0x30...0x39).contains($0) }
-    guard creditcard.matches(String(decoding: digits, as: UTF8.self)) else { return false }
+    guard creditcard.matchesPattern(String(decoding: digits, as: UTF8.self)) else { return false }
     let sum = digits.reversed().enumerated().reduce(0) { sum, digit in
       let weighted = (Int(digit.element) - 0x30) * (1 + digit.offset % 2)
       return sum + weighted / 10 + weighted % 10

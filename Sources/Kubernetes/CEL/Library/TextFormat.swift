@@ -1,7 +1,7 @@
 import Base
 
 /// A parsed format string of the `format` function.
-struct TextFormat {
+struct FormatString {
   private(set) var clauses: [Clause] = []
   /// The literal text before each clause, and after the last one.
   private var literals = [""]
@@ -31,11 +31,11 @@ struct TextFormat {
         "error during formatting: \(rule.name) clause can only be used on \(rule.words), was given \(type)"
     }
 
-    fileprivate func text(of value: Value) throws(CELRuntimeError) -> String {
+    fileprivate func formattedText(of value: Value) throws(CELRuntimeError) -> String {
       if let message = typeError(to: value.shallowType) { throw .failed(message) }
       switch (verb, value) {
       case ("s", _), ("d", _): return value.plainText
-      case (_, .double(let number)): return text(of: number)
+      case (_, .double(let number)): return formattedText(of: number)
       case (_, .bool(let flag)): return flag ? "1" : "0"
       case (_, .string(let bytes)), (_, .bytes(let bytes)):
         return verb == "X" ? Hex.encode(bytes).uppercased() : Hex.encode(bytes)
@@ -47,7 +47,7 @@ struct TextFormat {
     }
 
     /// Formats a double. Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
-    private func text(of number: Double) -> String {
+    private func formattedText(of number: Double) -> String {
       guard verb == "e", number.isFinite else { return GoFloat.fixed(number, precision: precision) }
       let parts = GoFloat.scientific(number, precision: precision).split(byte: "e")
       let superscript = parts[1].compactMap(\.wholeNumberValue).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
@@ -89,10 +89,10 @@ struct TextFormat {
     }
   }
 
-  func text(of arguments: [Value]) throws(CELRuntimeError) -> String {
+  func formattedText(of arguments: [Value]) throws(CELRuntimeError) -> String {
     var text = literals[0]
     for (index, clause) in clauses.enumerated() {
-      text += try clause.text(of: arguments[index]) + literals[index + 1]
+      text += try clause.formattedText(of: arguments[index]) + literals[index + 1]
     }
     return text
   }

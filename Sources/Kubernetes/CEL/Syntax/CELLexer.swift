@@ -48,7 +48,7 @@ struct CELLexer {
       guard start < lexer.scalars.count else {
         return tokens + [CELToken(kind: .end, offset: start)]
       }
-      tokens.append(CELToken(kind: try lexer.token(), offset: start))
+      tokens.append(CELToken(kind: try lexer.scanToken(), offset: start))
     }
   }
 
@@ -60,10 +60,10 @@ struct CELLexer {
     }
   }
 
-  private mutating func token() throws(Issue) -> CELToken.Kind {
+  private mutating func scanToken() throws(Issue) -> CELToken.Kind {
     let start = position
     if isDigit(at: start) || (scalars[start] == "." && isDigit(at: start + 1)) {
-      return try number()
+      return try scanNumber()
     }
     let word = consume {
       $0 == "_" || ($0.isASCII && ($0.properties.isAlphabetic || ("0"..."9").contains($0)))
@@ -72,7 +72,7 @@ struct CELLexer {
       let quote = ["\"\"\"", "'''", "\"", "'"].first(where: { consume($0) })
     {
       let isBytes = word.lowercased().hasPrefix("b")
-      let text = try quoted(
+      let text = try scanQuoted(
         until: quote, isRaw: word.lowercased().hasSuffix("r"), isBytes: isBytes, from: start)
       return .literal(isBytes ? .bytes(text) : .string(text))
     }
@@ -92,7 +92,7 @@ struct CELLexer {
     }
   }
 
-  private mutating func number() throws(Issue) -> CELToken.Kind {
+  private mutating func scanNumber() throws(Issue) -> CELToken.Kind {
     let start = position
     let isHex = consume("0x")
     var text = consume { isHex ? $0.properties.isASCIIHexDigit : ("0"..."9").contains($0) }
@@ -118,7 +118,7 @@ struct CELLexer {
     return isUnsigned ? .literal(.uint(number)) : .integer(number)
   }
 
-  private mutating func quoted(until quote: String, isRaw: Bool, isBytes: Bool, from start: Int)
+  private mutating func scanQuoted(until quote: String, isRaw: Bool, isBytes: Bool, from start: Int)
     throws(Issue) -> Bytes
   {
     var bytes: [UInt8] = []
@@ -129,7 +129,7 @@ struct CELLexer {
         throw Issue("Syntax error: unterminated string literal", at: start)
       }
       if !isRaw, consume("\\") {
-        bytes += try escape(isBytes: isBytes)
+        bytes += try scanEscape(isBytes: isBytes)
       } else if consume("\r\n") || consume("\r") {
         bytes.append(UInt8(ascii: "\n"))
       } else {
@@ -141,7 +141,7 @@ struct CELLexer {
   }
 
   /// In bytes `\xFF` is one byte, and in a string it is U+00FF.
-  private mutating func escape(isBytes: Bool) throws(Issue) -> [UInt8] {
+  private mutating func scanEscape(isBytes: Bool) throws(Issue) -> [UInt8] {
     let issue = Issue("Syntax error: invalid escape sequence", at: position - 1)
     if position < scalars.count, let byte = Self.escapes[scalars[position]] {
       position += 1

@@ -1,6 +1,6 @@
 /// A node of an expression's syntax tree, before name resolution. Operators are calls: `a + b`
 /// calls `_+_`.
-final class Syntax {
+final class SyntaxNode {
   let form: Form
   /// The position at which errors are reported: the operator, a call's bracket, or the first
   /// character.
@@ -12,24 +12,24 @@ final class Syntax {
     case literal(Value)
     case name(String)
     /// `a.b`, or `a.?b` if it is optional.
-    case field(Syntax, String, isOptional: Bool)
-    case call(String, target: Syntax?, [Syntax])
+    case field(SyntaxNode, String, isOptional: Bool)
+    case call(String, target: SyntaxNode?, [SyntaxNode])
     case list([Element])
-    case map([(key: Syntax, Element)])
+    case map([(key: SyntaxNode, Element)])
     /// `Type{field: value}`. The keys are string literals.
-    case structure(String, [(key: Syntax, Element)])
+    case structure(String, [(key: SyntaxNode, Element)])
   }
 
   /// A list item or a map value. An optional element is omitted if it has no value.
   struct Element {
-    let value: Syntax
+    let value: SyntaxNode
     let isOptional: Bool
   }
 
   init(_ form: Form, at offset: Int) {
     self.form = form
     self.offset = offset
-    let parts: [Syntax] =
+    let parts: [SyntaxNode] =
       switch form {
       case .literal, .name: []
       case .field(let operand, _, _): [operand]

@@ -33,15 +33,15 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  func joined(with other: CELType) -> CELType? {
+  func commonType(with other: CELType) -> CELType? {
     switch (self, other) {
     case (.dyn, _), (_, .dyn): return .dyn
-    case (.list(let left), .list(let right)): return left.joined(with: right).map(CELType.list)
+    case (.list(let left), .list(let right)): return left.commonType(with: right).map(CELType.list)
     case (.optional(let left), .optional(let right)):
-      return left.joined(with: right).map(CELType.optional)
+      return left.commonType(with: right).map(CELType.optional)
     case (.map(let leftKey, let leftValue), .map(let rightKey, let rightValue)):
-      guard let key = leftKey.joined(with: rightKey) else { return nil }
-      return leftValue.joined(with: rightValue).map { .map(key, $0) }
+      guard let key = leftKey.commonType(with: rightKey) else { return nil }
+      return leftValue.commonType(with: rightValue).map { .map(key, $0) }
     case (.object(let left, _), .object(let right, _)): return left == right ? self : nil
     case (.null, _) where other.mayBeNull: return other
     case (_, .null) where mayBeNull: return self
@@ -61,7 +61,7 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
   func accepts(_ argument: CELType, _ bindings: inout [String: CELType]) -> Bool {
     switch (self, argument) {
     case (.parameter(let name), _):
-      bindings[name] = (bindings[name] ?? argument).joined(with: argument)
+      bindings[name] = (bindings[name] ?? argument).commonType(with: argument)
       return bindings[name] != nil
     case (.list(let inner), .list(let argumentType)),
       (.optional(let inner), .optional(let argumentType)):
@@ -86,11 +86,11 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Returns whether a value matches this parameter. Only the first item of a list is checked.
-  func admits(_ value: Value) -> Bool {
+  func matchesValue(_ value: Value) -> Bool {
     switch self {
     case .dyn, .parameter: true
     case .list(let item):
-      if case .list(let list) = value { list.items.first.map(item.admits) ?? true } else { false }
+      if case .list(let list) = value { list.items.first.map(item.matchesValue) ?? true } else { false }
     case .map, .object: value.shallowType == .map(.dyn, .dyn)
     case .optional: value.shallowType == .optional(.dyn)
     default: value.shallowType == self
@@ -98,13 +98,13 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Returns the number of component types, up to a limit. An object's fields do not count.
-  func size(upTo limit: Int) -> Int {
+  func componentCount(upTo limit: Int) -> Int {
     guard limit > 0 else { return 0 }
     switch self {
-    case .list(let inner), .optional(let inner): return 1 + inner.size(upTo: limit - 1)
+    case .list(let inner), .optional(let inner): return 1 + inner.componentCount(upTo: limit - 1)
     case .map(let key, let value):
-      let first = 1 + key.size(upTo: limit - 1)
-      return first + value.size(upTo: limit - first)
+      let first = 1 + key.componentCount(upTo: limit - 1)
+      return first + value.componentCount(upTo: limit - first)
     default: return 1
     }
   }

@@ -5,10 +5,10 @@ public struct SemanticVersion: OpaqueValue, Comparable {
   public static let typeName = "kubernetes.Semver"
   /// The major, minor and patch numbers.
   let numbers: [Int64]
-  private let prerelease: [Identifier]
+  private let prerelease: [PrereleaseIdentifier]
 
   /// A part of the prerelease. Numbers come before names.
-  private enum Identifier: Comparable {
+  private enum PrereleaseIdentifier: Comparable {
     case number(Int64)
     case name(String)
   }
@@ -22,13 +22,13 @@ public struct SemanticVersion: OpaqueValue, Comparable {
     let release = split(build[0], "-", max: 1)
     let core = split(release[0], ".")
     let identifiers = release.dropFirst().flatMap { split($0, ".") }
-    let numbers = core.compactMap { Self.number($0, allowsZeros: normalizing) }
+    let numbers = core.compactMap { Self.parseNumber($0, allowsZeros: normalizing) }
     guard numbers.count == core.count, core.count == 3 || normalizing && core.count < 3,
       (identifiers + build.dropFirst().flatMap { split($0, ".") }).allSatisfy(Self.isIdentifier),
-      !identifiers.contains(where: { Self.isNumeric($0) && Self.number($0) == nil })
+      !identifiers.contains(where: { Self.isNumeric($0) && Self.parseNumber($0) == nil })
     else { return nil }
     self.numbers = numbers + Array(repeating: 0, count: 3 - numbers.count)
-    prerelease = identifiers.map { Self.number($0).map(Identifier.number) ?? .name(String($0)) }
+    prerelease = identifiers.map { Self.parseNumber($0).map(PrereleaseIdentifier.number) ?? .name(String($0)) }
   }
 
   public static func < (left: Self, right: Self) -> Bool {
@@ -43,7 +43,7 @@ public struct SemanticVersion: OpaqueValue, Comparable {
     text.utf8.allSatisfy { (0x30...0x39).contains($0) }
   }
 
-  private static func number(_ text: Substring, allowsZeros: Bool = false) -> Int64? {
+  private static func parseNumber(_ text: Substring, allowsZeros: Bool = false) -> Int64? {
     isNumeric(text) && (allowsZeros || text == "0" || text.first != "0") ? Int64(text) : nil
   }
 

@@ -26,7 +26,7 @@ public struct Timestamp: Sendable {
         || (fraction.first == "." && !digits.isEmpty
           && digits.allSatisfy { ("0"..."9").contains($0) }),
       text.count >= 19 + zone.count, text.dropFirst(10).first == "T",
-      let offset = zone == "Z" ? 0 : Self.offset(of: zone),
+      let offset = zone == "Z" ? 0 : Self.utcOffsetSeconds(of: zone),
       let time = WallTime(rfc3339: text.prefix(19) + "Z"),
       let part = Int128((digits + "000000000").prefix(9))
     else { return nil }
@@ -35,7 +35,7 @@ public struct Timestamp: Sendable {
   }
 
   /// Parses an offset such as `+02:00` into seconds east of UTC.
-  static func offset(of zone: String) -> Int64? {
+  static func utcOffsetSeconds(of zone: String) -> Int64? {
     let parts = zone.dropFirst().split(byte: ":").map { $0.count == 2 ? UInt8($0) : nil }
     guard zone.count == 6, zone.first == "+" || zone.first == "-", parts.count == 2,
       let hours = parts[0], let minutes = parts[1],
@@ -57,11 +57,11 @@ public struct Timestamp: Sendable {
       (offset < 0 ? "-" : "+") + twoDigits(abs(offset) / 3600) + ":"
       + twoDigits(abs(offset) / 60 % 60)
     let local = WallTime(milliseconds: (seconds + offset) * 1000).rfc3339.dropLast()
-    return local + Self.fraction(subsecondNanoseconds) + (offset == 0 ? "Z" : zone)
+    return local + Self.fractionText(subsecondNanoseconds) + (offset == 0 ? "Z" : zone)
   }
 
   /// Returns the decimal point and the fractional digits, or an empty string for 0.
-  static func fraction(_ nanoseconds: UInt64) -> String {
+  static func fractionText(_ nanoseconds: UInt64) -> String {
     var digits = "\(1_000_000_000 + nanoseconds)".dropFirst()
     while digits.last == "0" { digits.removeLast() }
     return digits.isEmpty ? "" : "." + digits

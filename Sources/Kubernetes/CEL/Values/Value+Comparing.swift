@@ -19,22 +19,22 @@ extension Value {
 
   /// Returns -1, 0 or 1, or nil for values that are unordered, such as NaN.
   func order(relativeTo other: Value) -> Int? {
-    func order<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
+    func compare<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
       left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
     }
     switch (self, other) {
-    case (.bool(let left), .bool(let right)): return order(left ? 1 : 0, right ? 1 : 0)
+    case (.bool(let left), .bool(let right)): return compare(left ? 1 : 0, right ? 1 : 0)
     case (.string(let left), .string(let right)), (.bytes(let left), .bytes(let right)):
-      return order(left, right)
-    case (.duration(let left), .duration(let right)): return order(left, right)
+      return compare(left, right)
+    case (.duration(let left), .duration(let right)): return compare(left, right)
     case (.timestamp(let left), .timestamp(let right)):
-      return order(left.nanoseconds, right.nanoseconds)
+      return compare(left.nanoseconds, right.nanoseconds)
     // An integer is converted to the nearest double for comparison with a double.
-    case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
-    case (_, .double(let right)): return approximation.flatMap { order($0, right) }
+    case (.double(let left), _): return other.approximation.flatMap { compare(left, $0) }
+    case (_, .double(let right)): return approximation.flatMap { compare($0, right) }
     default:
       guard let left = integerValue, let right = other.integerValue else { return nil }
-      return order(left, right)
+      return compare(left, right)
     }
   }
 

@@ -12,7 +12,7 @@ extension Value {
     case .string(let bytes), .bytes(let bytes): bytes.text
     case .duration(let time):
       (time < 0 ? "-" : "") + "\(time.magnitude / 1_000_000_000)"
-        + Timestamp.fraction(time.magnitude % 1_000_000_000) + "s"
+        + Timestamp.fractionText(time.magnitude % 1_000_000_000) + "s"
     case .timestamp(let time): time.text
     case .type(let name): name
     case .list(let list): "[" + list.items.map(\.elementText).joined(separator: ", ") + "]"

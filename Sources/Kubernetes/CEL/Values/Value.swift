@@ -165,7 +165,7 @@ public struct ValueMap: Sendable {
   /// If two fields have the same name, the first one wins.
   public init(fields: [(name: String, value: Value)] = []) {
     for (name, value) in fields where indices[.string(Bytes(name))] == nil {
-      append(.string(Bytes(name)), Value(name), value)
+      appendEntry(.string(Bytes(name)), Value(name), value)
     }
   }
 
@@ -180,10 +180,10 @@ public struct ValueMap: Sendable {
     guard indices[hashKey] == nil else {
       throw .failed("insert failed: key \(key.plainText) already exists")
     }
-    append(hashKey, key, value)
+    appendEntry(hashKey, key, value)
   }
 
-  private mutating func append(_ hashKey: Key, _ key: Value, _ value: Value) {
+  private mutating func appendEntry(_ hashKey: Key, _ key: Value, _ value: Value) {
     indices[hashKey] = entries.count
     entries.append((key, value))
     depth = max(depth, 1 + value.depth)

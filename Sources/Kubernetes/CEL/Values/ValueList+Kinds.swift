@@ -5,12 +5,12 @@ extension ValueList {
   func equals(_ other: ValueList) -> Bool {
     guard items.count == other.items.count else { return false }
     if zip(items, other.items).allSatisfy({ $0.equals($1) }) { return true }
-    return kind != .atomic && Set(items.map(Identity.init)) == Set(other.items.map(Identity.init))
+    return kind != .atomic && Set(items.map(ValueIdentity.init)) == Set(other.items.map(ValueIdentity.init))
   }
 
   /// Returns the result of `+`. In a set or a map list, an item of the right operand replaces the
   /// matching item, and is appended only if there is none.
-  func joined(with other: [Value]) -> ValueList {
+  func concatenated(with other: [Value]) -> ValueList {
     guard kind != .atomic else { return ValueList(items + other) }
     var all = items
     var positions = Dictionary(zip(items.map(identity), items.indices)) { first, _ in first }
@@ -22,21 +22,21 @@ extension ValueList {
     return ValueList(all, kind: kind)
   }
 
-  private func identity(of item: Value) -> Identity {
-    guard case .map(let keys) = kind, case .map(let fields) = item else { return Identity(item) }
-    return Identity(Value(keys.map { fields[Value($0)] ?? .null }))
+  private func identity(of item: Value) -> ValueIdentity {
+    guard case .map(let keys) = kind, case .map(let fields) = item else { return ValueIdentity(item) }
+    return ValueIdentity(Value(keys.map { fields[Value($0)] ?? .null }))
   }
 }
 
 /// A hashable form of a value that is equal for values that are equal in CEL, so that sets are
 /// compared in linear time. No schema puts optional or opaque values in a list; they are
 /// represented by their text.
-private indirect enum Identity: Hashable {
+private indirect enum ValueIdentity: Hashable {
   case integer(Int128, type: String)
   case text(Bytes, type: String)
-  case list([Identity])
-  case set(Set<Identity>)
-  case map([Identity: Identity])
+  case list([ValueIdentity])
+  case set(Set<ValueIdentity>)
+  case map([ValueIdentity: ValueIdentity])
 
   init(_ value: Value) {
     if let number = value.integerValue {
@@ -47,11 +47,11 @@ private indirect enum Identity: Hashable {
     case .string(let bytes), .bytes(let bytes): self = .text(bytes, type: value.typeName)
     case .timestamp(let time): self = .integer(time.nanoseconds, type: value.typeName)
     case .list(let list):
-      let items = list.items.map(Identity.init)
+      let items = list.items.map(ValueIdentity.init)
       self = list.kind == .atomic ? .list(items) : .set(Set(items))
     case .map(let map):
       self = .map(
-        Dictionary(map.entries.map { (Identity($0), Identity($1)) }) { first, _ in first })
+        Dictionary(map.entries.map { (ValueIdentity($0), ValueIdentity($1)) }) { first, _ in first })
     case .null, .bool, .int, .uint, .double, .duration, .type, .optional, .opaque:
       self = .text(Bytes(value.plainText), type: value.typeName)
     }

@@ -49,7 +49,7 @@ public final class AddOnCall {
     server.sendBody(bytes, isLast: false, on: stream)
   }
 
-  public func end() {
+  public func endResponse() {
     owner.removeCall(stream)
     owner.server?.sendBody(Bytes(), isLast: true, on: stream)
   }

@@ -11,7 +11,7 @@ public import Transport
 public protocol AddOnService: AnyObject {
   /// Returns the permissions that the request needs. A request that needs none needs no token
   /// either.
-  func permissions(for request: HTTPRequest) -> [AccessPermission]
+  func requiredPermissions(for request: HTTPRequest) -> [AccessPermission]
 
   /// Handles an authorized call. It may respond immediately or later.
   func serve(_ call: AddOnCall)
@@ -60,7 +60,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   public func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let call = AddOnCall(request, on: stream, owner: self)
     calls[stream] = call
-    check(call) { [service] result in
+    authorize(call) { [service] result in
       switch result {
       case .success(let user):
         call.user = user
@@ -93,7 +93,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   func scheduleReauthorization(_ stream: HTTPStreamID) {
     loop.schedule(after: TokenReviewer.cacheTTL) { [self] in
       guard let call = calls[stream] else { return }
-      check(call) { [self] result in
+      authorize(call) { [self] result in
         if case .failure(let failure) = result, failure.status != nil { return abort(stream) }
         scheduleReauthorization(stream)
       }
@@ -101,12 +101,12 @@ public final class AddOnServer: PlainHTTPDelegate {
   }
 
   /// Authorizes a call. The result is dropped if the client disconnects first.
-  private func check(
+  private func authorize(
     _ call: AddOnCall, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
   ) {
-    let permissions = service.permissions(for: call.request)
+    let permissions = service.requiredPermissions(for: call.request)
     guard !permissions.isEmpty else { return completion(.success("")) }
-    tokens.check(call.request.fields, for: permissions) { [self, stream = call.stream] result in
+    tokens.authorize(call.request.fields, for: permissions) { [self, stream = call.stream] result in
       if calls[stream] != nil { completion(result) }
     }
   }

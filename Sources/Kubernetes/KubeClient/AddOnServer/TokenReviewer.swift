@@ -32,7 +32,7 @@ public final class TokenReviewer {
     self.loop = loop
   }
 
-  public func check(
+  public func authorize(
     _ fields: HeaderFields, for permissions: [AccessPermission],
     then completion: @escaping (ReviewResult) -> Void
   ) {
@@ -52,7 +52,7 @@ public final class TokenReviewer {
       let reviewer = LoopBound(self, on: loop)
       Task(executorPreference: loop) { [client] in
         let result = await TokenReviewer.review(key, by: client)
-        reviewer.value.complete(key, result)
+        reviewer.value.completeReview(key, result)
       }
     }
     waiting[key, default: []].append(completion)
@@ -70,7 +70,7 @@ public final class TokenReviewer {
     }
   }
 
-  private func complete(_ key: CacheKey, _ result: ReviewResult) {
+  private func completeReview(_ key: CacheKey, _ result: ReviewResult) {
     if case .success(let user) = result {
       users[key] = user
       loop.schedule(after: Self.cacheTTL) { [self] in users[key] = nil }

@@ -8,7 +8,7 @@ public struct IngressPolicy: Hashable, Sendable {
   public var users: [String: PasswordHash] = [:]
   /// The Service that `RouteFilter.externalAuth` calls.
   public var authBackend: IngressRoute.Backend?
-  public var upstream = Upstream()
+  public var upstream = UpstreamSettings()
   /// The hosts that are not reserved for other namespaces.
   public var scope = HostScope()
   public var logsAccess = false
@@ -16,7 +16,7 @@ public struct IngressPolicy: Hashable, Sendable {
   public var trustedProxies: [IPRange] = []
 
   /// The settings for which an Ingress needs its own haproxy backends.
-  public struct Upstream: Hashable, Sendable {
+  public struct UpstreamSettings: Hashable, Sendable {
     public var isSticky = false
     public var limitsBody = false
     public var connectSeconds: UInt16?
@@ -36,7 +36,7 @@ public struct IngressPolicy: Hashable, Sendable {
   public var restrictsAccess: Bool { filters.contains(where: \.restrictsAccess) }
 
   init(_ json: JSONValue) {
-    filters = json.list("filters").map(RouteFilter.init)
+    filters = json.arrayMember("filters").map(RouteFilter.init)
     for user in json["users"]?.object?.members ?? [] {
       users[user.name] = user.value.string.flatMap(PasswordHash.init)
     }
@@ -47,7 +47,7 @@ public struct IngressPolicy: Hashable, Sendable {
     upstream.client = json["client"].map(IngressRecord.Certificate.init)
     scope = HostScope(json["scope"])
     logsAccess = json["log"] == true
-    trustedProxies = json.list("proxies").compactMap(\.string).flatMap(\.ranges)
+    trustedProxies = json.arrayMember("proxies").compactMap(\.string).flatMap(\.ranges)
   }
 
   var json: JSONValue {

@@ -9,7 +9,7 @@ public struct IngressRecord: Hashable, Sendable {
   public var routes: [IngressRoute]
   public var certificates: [Certificate] = []
   public var redirectsToHTTPS = false
-  public var ports = Ports()
+  public var ports = ListenPorts()
   public var policy = IngressPolicy()
   /// The listeners of a Gateway.
   public var listeners: [IngressListener] = []
@@ -31,7 +31,7 @@ public struct IngressRecord: Hashable, Sendable {
     init(_ json: JSONValue) {
       self.init(
         secret: json["secret"]?.string ?? "",
-        hosts: json.list("hosts").compactMap(\.string).filter(IngressRoute.isHost),
+        hosts: json.arrayMember("hosts").compactMap(\.string).filter(IngressRoute.isValidHost),
         chain: json["chain"]?.string ?? "", key: json["key"]?.string)
     }
 
@@ -44,7 +44,7 @@ public struct IngressRecord: Hashable, Sendable {
   }
 
   /// The ports at which a node listens, written `80,443`.
-  public struct Ports: Hashable, Sendable, LosslessStringConvertible {
+  public struct ListenPorts: Hashable, Sendable, LosslessStringConvertible {
     public private(set) var http: UInt16 = 80
     public private(set) var https: UInt16 = 443
 
@@ -79,12 +79,12 @@ public struct IngressRecord: Hashable, Sendable {
   /// Parses a stored record, and skips its invalid parts.
   public init(_ json: JSONValue) {
     createRevision = json["seniority"]?.int64 ?? .max
-    routes = (json.list("routes") + json.list("filteredRoutes")).compactMap(IngressRoute.init)
-    certificates = json.list("certificates").map(Certificate.init)
+    routes = (json.arrayMember("routes") + json.arrayMember("filteredRoutes")).compactMap(IngressRoute.init)
+    certificates = json.arrayMember("certificates").map(Certificate.init)
     redirectsToHTTPS = json["redirect"] == true
-    ports = json["ports"]?.string.flatMap(Ports.init) ?? Ports()
+    ports = json["ports"]?.string.flatMap(ListenPorts.init) ?? ListenPorts()
     policy = IngressPolicy(json["policy"] ?? .null)
-    listeners = json.list("listeners").compactMap { $0.string.flatMap(IngressListener.init) }
+    listeners = json.arrayMember("listeners").compactMap { $0.string.flatMap(IngressListener.init) }
   }
 
   /// The stored form. A node of an earlier release ignores policies, so it must not find the

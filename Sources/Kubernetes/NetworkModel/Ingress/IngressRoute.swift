@@ -75,7 +75,7 @@ public struct IngressRoute: Hashable, Sendable {
 
     init?(_ json: JSONValue?) {
       let names = (json?.array ?? []).compactMap(\.string)
-      guard names.count >= 4, names.allSatisfy(isName), let scheme = Scheme(rawValue: names[3])
+      guard names.count >= 4, names.allSatisfy(isDNSName), let scheme = Scheme(rawValue: names[3])
       else { return nil }
       self.init(
         service: ServiceName(namespace: names[0], name: names[1]), port: names[2], scheme: scheme)
@@ -111,7 +111,7 @@ public struct IngressRoute: Hashable, Sendable {
   }
 
   init?(_ json: JSONValue) {
-    guard let host = json["host"]?.string, Self.isHost(host) else { return nil }
+    guard let host = json["host"]?.string, Self.isValidHost(host) else { return nil }
     let literal = json["exact"]?.string.map(Match.exact) ?? json["prefix"]?.string.map(Match.prefix)
     let match = json["pattern"]?.string.map(Match.pattern) ?? literal ?? .rest
     self.init(host: host, match, to: Backend(json["backend"]))
@@ -122,8 +122,8 @@ public struct IngressRoute: Hashable, Sendable {
       guard let parsed = IngressListener(text) else { return nil }
       listener = parsed
     }
-    conditions = json.list("conditions").map(RouteCondition.init)
-    filters = json.list("filters").map(RouteFilter.init)
+    conditions = json.arrayMember("conditions").map(RouteCondition.init)
+    filters = json.arrayMember("filters").map(RouteFilter.init)
     scope = HostScope(json["scope"])
     gateway = json["gateway"]?.string ?? ""
     (isStringPrefix, blocksHost) = (json["stringPrefix"] == true, json["blocksHost"] == true)
@@ -162,11 +162,11 @@ public struct IngressRoute: Hashable, Sendable {
     return .object(json)
   }
 
-  public static func isHost(_ text: String) -> Bool { isName(text.removingPrefix("*.") ?? text) }
+  public static func isValidHost(_ text: String) -> Bool { isDNSName(text.removingPrefix("*.") ?? text) }
 
   private static let nameBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789-.".utf8)
 
-  private static func isName(_ text: String) -> Bool {
+  private static func isDNSName(_ text: String) -> Bool {
     text.utf8.count <= 253 && text.utf8.allSatisfy(nameBytes.contains)
   }
 }

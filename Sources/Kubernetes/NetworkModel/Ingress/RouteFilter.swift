@@ -29,8 +29,8 @@ public struct RouteFilter: Hashable, Sendable {
   // MARK: - Access
 
   /// Responds with 403 to the clients outside of the ranges, or to those inside them.
-  public static func clients(_ ranges: [IPRange], areAllowed: Bool) -> Self {
-    Self("clients", ["ranges": list(ranges.map(\.description)), "allowed": .bool(areAllowed)])
+  public static func restrictClients(_ ranges: [IPRange], areAllowed: Bool) -> Self {
+    Self("clients", ["ranges": stringArray(ranges.map(\.description)), "allowed": .bool(areAllowed)])
   }
 
   /// Requires the password of one of `IngressPolicy.users`.
@@ -44,7 +44,7 @@ public struct RouteFilter: Hashable, Sendable {
     Self(
       "external_auth",
       [
-        "url": .string(url), "method": .string(method), "headers": list(headers),
+        "url": .string(url), "method": .string(method), "headers": stringArray(headers),
         "sign_in": signIn.map(JSONValue.string) ?? .null,
       ])
   }
@@ -71,7 +71,7 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Sets these response headers for the listed origins, and responds to preflight requests.
   public static func cors(origins: [String], headers: [(name: String, value: String)]) -> Self {
-    Self("cors", ["origins": list(origins), "headers": .array(headers.map { list([$0, $1]) })])
+    Self("cors", ["origins": stringArray(origins), "headers": .array(headers.map { stringArray([$0, $1]) })])
   }
 
   // MARK: - Forwarding
@@ -84,22 +84,22 @@ public struct RouteFilter: Hashable, Sendable {
     case prefix
   }
 
-  public static func rewrite(_ edit: PathEdit, _ text: String) -> Self {
+  public static func rewritePath(_ edit: PathEdit, _ text: String) -> Self {
     Self("rewrite", [edit.rawValue: .string(text)])
   }
 
   public enum HeaderEdit: String, Sendable { case set, add, remove }
 
-  public static func header(
+  public static func editHeader(
     _ edit: HeaderEdit, _ name: String, _ value: String = "", ofResponse: Bool = false
   ) -> Self {
     Self(
       ofResponse ? "response_header" : "request_header",
-      list([edit.rawValue, name.lowercased(), value]))
+      stringArray([edit.rawValue, name.lowercased(), value]))
   }
 
   /// Keeps a client on one endpoint. Without a path, the cookie has that of the route.
-  public static func affinity(cookie: String, path: String?, attributes: String) -> Self {
+  public static func sessionAffinity(cookie: String, path: String?, attributes: String) -> Self {
     Self(
       "affinity",
       [
@@ -114,12 +114,12 @@ public struct RouteFilter: Hashable, Sendable {
   }
 
   /// Sets the name that is sent to a TLS backend, and that its certificate must have.
-  public static func serverName(_ name: String) -> Self { Self("server_name", .string(name)) }
+  public static func tlsServerName(_ name: String) -> Self { Self("server_name", .string(name)) }
 
   // MARK: - Validation
 
   /// Returns whether a text is a token of RFC 9110, such as a header name.
-  public static func isToken(_ text: String) -> Bool {
+  public static func isHTTPToken(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.count <= 256
       && text.utf8.allSatisfy {
         (0x21...0x7E).contains($0) && !"\"(),/:;<=>?@[\\]{}".utf8.contains($0)
@@ -128,7 +128,7 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Returns whether a filter may change a header. Those that frame a message are excluded.
   public static func isEditable(header name: String) -> Bool {
-    isToken(name)
+    isHTTPToken(name)
       && !["content-length", "transfer-encoding", "connection", "upgrade"].contains(
         name.lowercased())
   }
@@ -137,5 +137,5 @@ public struct RouteFilter: Hashable, Sendable {
     text.utf8.count <= 4096 && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
   }
 
-  private static func list(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
+  private static func stringArray(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
 }

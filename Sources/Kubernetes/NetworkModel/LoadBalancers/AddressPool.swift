@@ -13,7 +13,7 @@ public struct AddressPool: Equatable, Sendable {
   /// Parses a comma-separated list of CIDRs, ranges and single addresses of both families.
   public init(parsing text: String) throws(ParseError) {
     for part in text.split(whereSeparator: { $0 == "," || $0 == " " }) {
-      guard let span = Self.span(String(part)) else {
+      guard let span = Self.parseAddressRange(String(part)) else {
         throw ParseError(
           description: "\"\(part)\" is not an IP address, a CIDR such as 192.0.2.16/28, or a range "
             + "such as 192.0.2.40-192.0.2.49")
@@ -34,7 +34,7 @@ public struct AddressPool: Equatable, Sendable {
     }
   }
 
-  private static func span(_ text: String) -> ClosedRange<IPAddress>? {
+  private static func parseAddressRange(_ text: String) -> ClosedRange<IPAddress>? {
     if let range = IPRange(text) { return range.first...range.last }
     let ends = text.split(byte: "-", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = IPAddress(String(ends[0])),
@@ -46,7 +46,7 @@ public struct AddressPool: Equatable, Sendable {
 
   public var isEmpty: Bool { spans.isEmpty }
 
-  public func has(_ family: IPFamily) -> Bool { spans.contains { $0.lowerBound.family == family } }
+  public func hasAddresses(_ family: IPFamily) -> Bool { spans.contains { $0.lowerBound.family == family } }
 
   public func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }
 
@@ -56,7 +56,7 @@ public struct AddressPool: Equatable, Sendable {
 
   /// Returns a free address from the first range that has one. `seed` selects the starting
   /// position, so that Services created at the same time rarely pick the same address.
-  public func pick(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool) -> IPAddress? {
+  public func pickFreeAddress(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool) -> IPAddress? {
     for span in spans where span.lowerBound.family == family {
       let count = span.upperBound.bits - span.lowerBound.bits + 1
       for step in 0..<count {

@@ -16,7 +16,7 @@ public struct BalancerReport: Equatable, Sendable {
     self.held = held
   }
 
-  public static func key(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/balancer") }
+  public static func storeKey(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/balancer") }
 
   /// Parses a stored report. Invalid members are ignored.
   public init(_ json: JSONObject) {

@@ -46,11 +46,11 @@ public struct NetworkPolicy: Equatable, Sendable {
     let types =
       !declared.isEmpty
       ? declared : spec["egress"].list.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
-    func rules(_ list: String, peers: String) -> [Rule] {
+    func parseRules(_ list: String, peers: String) -> [Rule] {
       spec[list].list.map { Rule(peers: $0[peers].list, ports: $0["ports"].list, in: namespace) }
     }
-    ingress = types.contains("Ingress") ? rules("ingress", peers: "from") : nil
-    egress = types.contains("Egress") ? rules("egress", peers: "to") : nil
+    ingress = types.contains("Ingress") ? parseRules("ingress", peers: "from") : nil
+    egress = types.contains("Egress") ? parseRules("egress", peers: "to") : nil
   }
 
   /// Returns nil for a direction in which the policy does not isolate its pods.

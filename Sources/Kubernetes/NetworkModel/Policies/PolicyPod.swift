@@ -24,7 +24,7 @@ public struct PolicyPod: Equatable, Sendable {
     let ports = (pod.spec.containers + pod.spec.sidecars).flatMap(\.ports)
     self.init(
       namespace: pod.metadata.namespace.nonEmpty ?? "default", addresses: addresses,
-      labels: pod.metadata.labels.dictionary, ports: ports.compactMap(Self.namedPort))
+      labels: pod.metadata.labels.dictionary, ports: ports.compactMap(Self.parseNamedPort))
   }
 
   /// Reads a core/v1 Pod with its status. Returns nil if the pod has no IP of its own, or has
@@ -56,7 +56,7 @@ public struct PolicyPod: Equatable, Sendable {
       ])
   }
 
-  private static func namedPort(_ port: CoreV1.ContainerPort) -> NamedPort? {
+  private static func parseNamedPort(_ port: CoreV1.ContainerPort) -> NamedPort? {
     guard !port.name.isEmpty, let transport = IPProtocol(port.protocol.nonEmpty ?? "TCP"),
       let number = port.containerPort.portNumber
     else { return nil }
@@ -71,7 +71,7 @@ public struct PolicyPod: Equatable, Sendable {
     guard !addresses.isEmpty else { return nil }
     self.init(
       namespace: namespace, addresses: addresses, labels: record["labels"].labels,
-      ports: record["ports"].list.compactMap { Self.namedPort(.init(value: $0)) })
+      ports: record["ports"].list.compactMap { Self.parseNamedPort(.init(value: $0)) })
   }
 
   /// The stored form. Equal pods produce equal values.

@@ -58,7 +58,7 @@ extension EndpointsRecord {
     let slice = DiscoveryV1.EndpointSlice(slice)
     ports = slice.ports.compactMap { NamedPort(CoreV1.ServicePort($0.json)) }
     // Groups are matched by index, so elements that are not objects must be counted.
-    let listed = slice.addressType == "FQDN" ? [] : slice.value.list("endpoints")
+    let listed = slice.addressType == "FQDN" ? [] : slice.value.arrayMember("endpoints")
     let groups = (slice.metadata.annotations[Self.groupsAnnotation] ?? "")
       .split(byte: ",", omittingEmptySubsequences: false)
     endpoints = listed.enumerated().compactMap { index, json in

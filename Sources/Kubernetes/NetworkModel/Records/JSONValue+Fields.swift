@@ -6,7 +6,7 @@ import JSON
 extension JSONValue {
   var address: IPAddress? { string.flatMap { IPAddress($0) } }
 
-  func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+  func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 }
 
 extension String {

@@ -27,7 +27,7 @@ public struct ProxyReport: Equatable, Sendable {
     self.mode = mode
   }
 
-  public static func key(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/proxy") }
+  public static func storeKey(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/proxy") }
 
   public mutating func acknowledge(_ revision: Int64) {
     acknowledged = max(acknowledged, revision)

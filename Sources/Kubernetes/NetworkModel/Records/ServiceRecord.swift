@@ -96,7 +96,7 @@ extension ServiceRecord {
   private mutating func readLoadBalancer(of service: CoreV1.Service) {
     healthCheckPort = service.spec.healthCheckNodePort.portNumber
     // A source that is not a string must still restrict access, so these are read as JSON.
-    var sources = service.spec.value.list("loadBalancerSourceRanges")
+    var sources = service.spec.value.arrayMember("loadBalancerSourceRanges")
     let annotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
     if sources.isEmpty, let text = service.metadata.annotations.json[annotation], text != "" {
       sources = [text]

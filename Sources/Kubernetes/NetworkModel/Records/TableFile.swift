@@ -20,18 +20,18 @@ public enum TableFile {
     for json in try objects(in: text) {
       let parsed = AnyKind.Object(value: json)
       let (kind, name) = (parsed.kind, parsed.metadata.name)
-      func parseError(_ problem: String) -> ParseError {
+      func makeParseError(_ problem: String) -> ParseError {
         ParseError(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
       }
       guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
         guard ["Service", "Node", "EndpointSlice"].contains(kind) else {
-          throw parseError("the kind must be Service, Node or EndpointSlice")
+          throw makeParseError("the kind must be Service, Node or EndpointSlice")
         }
-        guard !name.isEmpty else { throw parseError("metadata.name is required") }
-        throw parseError("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
+        guard !name.isEmpty else { throw makeParseError("metadata.name is required") }
+        throw makeParseError("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
       }
-      if let problem = problem(of: json, readAs: record) { throw parseError(problem) }
-      guard keys.insert(record.key).inserted else { throw parseError("duplicate object") }
+      if let problem = validationError(of: json, readAs: record) { throw makeParseError(problem) }
+      guard keys.insert(record.key).inserted else { throw makeParseError("duplicate object") }
       records.append(record)
     }
     return records
@@ -48,17 +48,17 @@ public enum TableFile {
 
   /// Validates an object. This is needed because no API server has validated it, and a record
   /// silently skips invalid parts.
-  private static func problem(of json: JSONValue, readAs record: NetworkChange) -> String? {
+  private static func validationError(of json: JSONValue, readAs record: NetworkChange) -> String? {
     let spec = json["spec"] ?? .null
     if case .service(_, let service?) = record, service.isHeadless, spec["clusterIP"] != "None" {
       return "spec.clusterIP must be an IP address or None"
     }
-    let ports = spec.list("ports") + json.list("ports").filter { $0["port"]?.isNull == false }
+    let ports = spec.arrayMember("ports") + json.arrayMember("ports").filter { $0["port"]?.isNull == false }
     if let port = ports.first(where: { NamedPort(CoreV1.ServicePort(value: $0)) == nil }) {
       return "\(port.text()) must have a port from 1 to 65535 and the protocol TCP, UDP or SCTP"
     }
     guard json["addressType"] != "FQDN" else { return nil }
-    return (spec.list("externalIPs") + json.list("endpoints").flatMap { $0.list("addresses") })
+    return (spec.arrayMember("externalIPs") + json.arrayMember("endpoints").flatMap { $0.arrayMember("addresses") })
       .first { $0.address == nil }
       .map { "\($0.text()) is not a valid IP address" }
   }

@@ -3,7 +3,7 @@ extension LabelSelector {
   /// string selects everything.
   public init(parsing text: String) throws(LabelSelectorError) {
     var parser = SelectorParser(text)
-    self.init(try parser.requirements())
+    self.init(try parser.parseRequirements())
   }
 }
 
@@ -56,18 +56,18 @@ private struct SelectorParser {
     return true
   }
 
-  mutating func requirements() throws(LabelSelectorError) -> [LabelSelector.Requirement] {
+  mutating func parseRequirements() throws(LabelSelectorError) -> [LabelSelector.Requirement] {
     var requirements: [LabelSelector.Requirement] = []
     guard next != .end else { return requirements }
     while true {
-      requirements.append(try requirement())
+      requirements.append(try parseRequirement())
       if next == .end { return requirements }
-      guard consume(",") else { throw unexpected(next, expected: "',' or 'end of string'") }
-      guard next != .end else { throw unexpected(next, expected: "identifier after ','") }
+      guard consume(",") else { throw unexpectedTokenError(next, expected: "',' or 'end of string'") }
+      guard next != .end else { throw unexpectedTokenError(next, expected: "identifier after ','") }
     }
   }
 
-  private mutating func requirement() throws(LabelSelectorError) -> LabelSelector.Requirement {
+  private mutating func parseRequirement() throws(LabelSelectorError) -> LabelSelector.Requirement {
     let isNegated = consume("!")
     guard case .word(let key) = next else {
       throw .text(
@@ -80,12 +80,12 @@ private struct SelectorParser {
     if isNegated { return LabelSelector.Requirement(key, .doesNotExist) }
     if next == .end || next == .symbol(",") { return LabelSelector.Requirement(key, .exists) }
     switch consume() {
-    case .symbol("="), .symbol("=="): return LabelSelector.Requirement(key, .equals(try value()))
-    case .symbol("!="): return LabelSelector.Requirement(key, .notEquals(try value()))
-    case .symbol(">"): return LabelSelector.Requirement(key, .greaterThan(try number()))
-    case .symbol("<"): return LabelSelector.Requirement(key, .lessThan(try number()))
-    case .word("in"): return LabelSelector.Requirement(key, .anyOf(try values()))
-    case .word("notin"): return LabelSelector.Requirement(key, .noneOf(try values()))
+    case .symbol("="), .symbol("=="): return LabelSelector.Requirement(key, .equals(try parseValue()))
+    case .symbol("!="): return LabelSelector.Requirement(key, .notEquals(try parseValue()))
+    case .symbol(">"): return LabelSelector.Requirement(key, .greaterThan(try parseNumber()))
+    case .symbol("<"): return LabelSelector.Requirement(key, .lessThan(try parseNumber()))
+    case .word("in"): return LabelSelector.Requirement(key, .anyOf(try parseValueList()))
+    case .word("notin"): return LabelSelector.Requirement(key, .noneOf(try parseValueList()))
     case let token:
       throw .text(
         "unable to parse requirement: found '\(token.text)', "
@@ -94,47 +94,47 @@ private struct SelectorParser {
   }
 
   /// Parses a label value. A missing value is the empty string.
-  private mutating func value() throws(LabelSelectorError) -> String {
+  private mutating func parseValue() throws(LabelSelectorError) -> String {
     guard case .word(let text) = next else {
       guard next == .end || next == .symbol(",") else {
-        throw unexpected(next, expected: "identifier")
+        throw unexpectedTokenError(next, expected: "identifier")
       }
       return ""
     }
     _ = consume()
-    return try validated(text)
+    return try validatedLabelValue(text)
   }
 
-  private mutating func number() throws(LabelSelectorError) -> Int64 {
-    let text = try value()
+  private mutating func parseNumber() throws(LabelSelectorError) -> Int64 {
+    let text = try parseValue()
     guard let number = Int64(text) else {
       throw .text("for 'Gt', 'Lt' operators, the value must be an integer")
     }
     return number
   }
 
-  private mutating func values() throws(LabelSelectorError) -> [String] {
-    guard consume("(") else { throw unexpected(next, expected: "'('") }
+  private mutating func parseValueList() throws(LabelSelectorError) -> [String] {
+    guard consume("(") else { throw unexpectedTokenError(next, expected: "'('") }
     if consume(")") { throw .text("for 'in', 'notin' operators, values set can't be empty") }
     var values: [String] = []
     while true {
       if case .word(let text) = next {
         _ = consume()
-        values.append(try validated(text))
+        values.append(try validatedLabelValue(text))
       } else {
         values.append("")
       }
       if consume(")") { return values }
-      guard consume(",") else { throw unexpected(next, expected: "',' or ')'") }
+      guard consume(",") else { throw unexpectedTokenError(next, expected: "',' or ')'") }
     }
   }
 
-  private func validated(_ value: String) throws(LabelSelectorError) -> String {
-    guard LabelSyntax.isValue(value) else { throw .text("invalid label value \"\(value)\"") }
+  private func validatedLabelValue(_ value: String) throws(LabelSelectorError) -> String {
+    guard LabelSyntax.isValidValue(value) else { throw .text("invalid label value \"\(value)\"") }
     return value
   }
 
-  private func unexpected(_ token: Token, expected: String) -> LabelSelectorError {
+  private func unexpectedTokenError(_ token: Token, expected: String) -> LabelSelectorError {
     .text("found '\(token.text)', expected: \(expected)")
   }
 }

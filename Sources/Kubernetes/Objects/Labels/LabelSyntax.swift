@@ -6,19 +6,19 @@ public enum LabelSyntax {
   static let prefixBytesMax = 253
 
   /// At most 63 letters, digits, `-`, `_`, `.`, with a letter or digit at both ends; or empty.
-  public static func isValue(_ text: String) -> Bool { text.isEmpty || isName(text) }
+  public static func isValidValue(_ text: String) -> Bool { text.isEmpty || isValidName(text) }
 
   /// Returns whether the text is a label name, with an optional DNS subdomain and slash as prefix.
   public static func isQualifiedName(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     switch parts.count {
-    case 1: return isName(text)
-    case 2: return isSubdomain(String(parts[0])) && isName(String(parts[1]))
+    case 1: return isValidName(text)
+    case 2: return isSubdomain(String(parts[0])) && isValidName(String(parts[1]))
     default: return false
     }
   }
 
-  private static func isName(_ text: String) -> Bool {
+  private static func isValidName(_ text: String) -> Bool {
     let bytes = Array(text.utf8)
     guard let first = bytes.first, let last = bytes.last else { return false }
     return bytes.count <= nameBytesMax && first.isLetterOrDigit && last.isLetterOrDigit

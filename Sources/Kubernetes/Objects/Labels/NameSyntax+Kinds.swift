@@ -17,16 +17,16 @@ extension NameSyntax {
   /// Validates a Service name, which must be a DNS label (IsDNS1035Label).
   public static func validateServiceName(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
     let startsWithLetter = text.utf8.first.map { (0x61...0x7A).contains($0) } ?? false
     if !startsWithLetter || !isDNSLabel(text.utf8[...]) { errors.append(label1035) }
     return errors
   }
 
   /// Validates a DNS label (IsDNS1123Label), without a separate message for dots.
-  public static func validatePlainLabel(_ text: String) -> [String] {
+  public static func validateDNS1123Label(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
     if !isDNSLabel(text.utf8[...]) { errors.append(label) }
     return errors
   }
@@ -44,7 +44,7 @@ extension NameSyntax {
   /// Validates a name such as `*.example.com` (IsWildcardDNS1123Subdomain).
   public static func validateWildcard(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLong(253)) }
+    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
     if !text.hasPrefix("*.") || !isSubdomain(String(text.dropFirst(2))) {
       errors.append(wildcard)
     }

@@ -32,20 +32,20 @@ public enum NameSyntax {
      or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')
     """
 
-  public static func tooLong(_ count: Int) -> String { "must be no more than \(count) characters" }
+  public static func tooLongMessage(_ count: Int) -> String { "must be no more than \(count) characters" }
 
   // MARK: - Names
 
   public static func validateSubdomain(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLong(253)) }
+    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
     if !isSubdomain(text) { errors.append(subdomain) }
     return errors
   }
 
-  public static func validateLabel(_ text: String) -> [String] {
+  public static func validateDNSLabel(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
     if !isDNSLabel(text.utf8[...]) {
       errors.append(isSubdomain(text) ? "must not contain dots" : label)
     }
@@ -68,15 +68,15 @@ public enum NameSyntax {
       if !parts[0].isEmpty { errors += validateSubdomain(prefix).map { "prefix part \($0)" } }
     }
     if name.isEmpty { errors.append("name part must be non-empty") }
-    if name.count > 63 { errors.append("name part \(tooLong(63))") }
-    if !isName(name) { errors.append("name part \(qualified)") }
+    if name.count > 63 { errors.append("name part \(tooLongMessage(63))") }
+    if !isQualifiedNamePart(name) { errors.append("name part \(qualified)") }
     return errors
   }
 
   public static func validateLabelValue(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLong(63)) }
-    if !text.isEmpty, !isName(text.utf8[...]) { errors.append(labelValue) }
+    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
+    if !text.isEmpty, !isQualifiedNamePart(text.utf8[...]) { errors.append(labelValue) }
     return errors
   }
 
@@ -84,7 +84,7 @@ public enum NameSyntax {
   public static func validatePortName(_ text: String) -> [String] {
     let bytes = text.utf8
     var errors: [String] = []
-    if bytes.count > 15 { errors.append(tooLong(15)) }
+    if bytes.count > 15 { errors.append(tooLongMessage(15)) }
     if !bytes.allSatisfy({ $0.isLowerOrDigit || $0 == dash }) || bytes.isEmpty {
       errors.append("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)")
     }
@@ -119,7 +119,7 @@ public enum NameSyntax {
   /// Validates a key of a ConfigMap or a Secret.
   public static func validateConfigKey(_ text: String) -> [String] {
     var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLong(253)) }
+    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
     let isValid =
       !text.isEmpty && text.utf8.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }
     if !isValid { errors.append(configKey) }
@@ -151,7 +151,7 @@ public enum NameSyntax {
       && bytes.allSatisfy { $0.isLowerOrDigit || $0 == dash }
   }
 
-  private static func isName(_ bytes: Substring.UTF8View) -> Bool {
+  private static func isQualifiedNamePart(_ bytes: Substring.UTF8View) -> Bool {
     guard let first = bytes.first, let last = bytes.last else { return false }
     return first.isLetterOrDigit && last.isLetterOrDigit
       && bytes.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }

@@ -50,7 +50,7 @@ public enum ContainerControl {
 
   /// A command with options. It is sent as the command `keelson.dev/exec JSON COMMAND...`, which
   /// fails on a node that does not know the options.
-  public struct Exec: Equatable, Sendable {
+  public struct ExecOptions: Equatable, Sendable {
     public var command: [String]
     /// `USER[:GROUP]`, as names or numbers.
     public var user: String?

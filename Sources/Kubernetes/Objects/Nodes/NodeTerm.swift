@@ -1,5 +1,5 @@
 /// One term of a node selector. All of its requirements must match (core/v1 NodeSelectorTerm).
-public struct NodeTerm: Hashable, Sendable {
+public struct ParsedNodeSelectorTerm: Hashable, Sendable {
   private let labels: [Requirement]
   private let fields: [Requirement]
 
@@ -22,7 +22,7 @@ public struct NodeTerm: Hashable, Sendable {
   }
 }
 
-extension NodeTerm {
+extension ParsedNodeSelectorTerm {
   /// core/v1 NodeSelectorRequirement.
   private struct Requirement: Hashable, Sendable {
     let key: String
@@ -50,14 +50,14 @@ extension NodeTerm {
       case .notIn: text.map { !values.contains($0) } ?? true
       case .exists: text != nil
       case .doesNotExist: text == nil
-      case .greater: compares(text, >)
-      case .less: compares(text, <)
+      case .greater: satisfiesComparison(text, >)
+      case .less: satisfiesComparison(text, <)
       case nil: false
       }
     }
 
     /// Compares the label with the single value. Both must be integers.
-    private func compares(_ text: String?, _ predicate: (Int64, Int64) -> Bool) -> Bool {
+    private func satisfiesComparison(_ text: String?, _ predicate: (Int64, Int64) -> Bool) -> Bool {
       guard values.count == 1, let bound = values.first.flatMap({ Int64($0) }),
         let number = text.flatMap({ Int64($0) })
       else { return false }

@@ -2,13 +2,13 @@ public import Base
 public import JSON
 
 /// The CPU and memory usage of a node or a container. Neither value is negative.
-public struct Usage: Hashable, Sendable {
+public struct ResourceUsage: Hashable, Sendable {
   /// The average CPU usage over a window, in billionths of a core.
   public var cpuNanocores: Int64
   /// The working set: all memory except the inactive file cache.
   public var memoryBytes: Int64
 
-  public static let zero = Usage(cpuNanocores: 0, memoryBytes: 0)
+  public static let zero = ResourceUsage(cpuNanocores: 0, memoryBytes: 0)
 
   public init(cpuNanocores: Int64, memoryBytes: Int64) {
     self.cpuNanocores = max(0, cpuNanocores)
@@ -31,8 +31,8 @@ public struct Usage: Hashable, Sendable {
   public var json: JSONValue { ["cpu": .string("\(cpu)"), "memory": .string("\(memory)")] }
 
   /// Adds two usages, saturating on overflow.
-  public static func + (left: Usage, right: Usage) -> Usage {
-    Usage(
+  public static func + (left: ResourceUsage, right: ResourceUsage) -> ResourceUsage {
+    ResourceUsage(
       cpuNanocores: Int64(clamping: Int128(left.cpuNanocores) + Int128(right.cpuNanocores)),
       memoryBytes: Int64(clamping: Int128(left.memoryBytes) + Int128(right.memoryBytes)))
   }
@@ -64,9 +64,9 @@ public struct UsageWindow: Hashable, Sendable {
 public struct PodUsage: Hashable, Sendable {
   public var uid: String
   public var window: UsageWindow
-  public var containers: [String: Usage]
+  public var containers: [String: ResourceUsage]
 
-  public init(uid: String, window: UsageWindow, containers: [String: Usage]) {
+  public init(uid: String, window: UsageWindow, containers: [String: ResourceUsage]) {
     self.uid = uid
     self.window = window
     self.containers = containers
@@ -79,14 +79,14 @@ public struct PodUsage: Hashable, Sendable {
     else { return nil }
     self.init(uid: uid, window: window, containers: [:])
     for container in listed {
-      guard let name = container["name"]?.string, let usage = Usage(container["usage"]) else {
+      guard let name = container["name"]?.string, let usage = ResourceUsage(container["usage"]) else {
         return nil
       }
       containers[name] = usage
     }
   }
 
-  public var total: Usage { containers.values.reduce(.zero, +) }
+  public var total: ResourceUsage { containers.values.reduce(.zero, +) }
 
   /// The usage as a PodMetrics object whose metadata has only the UID.
   public var json: JSONValue {
@@ -104,10 +104,10 @@ public struct PodUsage: Hashable, Sendable {
 public struct NodeUsage: Hashable, Sendable {
   public let window: UsageWindow
   /// The usage of the entire host, including processes outside pods.
-  public let total: Usage
+  public let total: ResourceUsage
   public let pods: [String: PodUsage]
 
-  public init(window: UsageWindow, total: Usage, pods: [PodUsage]) {
+  public init(window: UsageWindow, total: ResourceUsage, pods: [PodUsage]) {
     self.window = window
     self.total = total
     self.pods = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
@@ -115,7 +115,7 @@ public struct NodeUsage: Hashable, Sendable {
 
   /// Parses the usage. Invalid pods are skipped.
   public init?(_ json: JSONValue) {
-    guard let window = UsageWindow(of: json), let total = Usage(json["usage"]),
+    guard let window = UsageWindow(of: json), let total = ResourceUsage(json["usage"]),
       let pods = json["pods"]?.array
     else { return nil }
     self.init(window: window, total: total, pods: pods.compactMap(PodUsage.init))

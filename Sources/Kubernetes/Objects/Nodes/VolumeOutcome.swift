@@ -26,7 +26,7 @@ public enum VolumeOutcome: Hashable, Sendable {
     }
   }
 
-  public func report(forRevision revision: Int64) -> JSONObject {
+  public func makeReport(forRevision revision: Int64) -> JSONObject {
     var report = JSONObject()
     report["revision"] = .number(JSONNumber(revision))
     switch self {

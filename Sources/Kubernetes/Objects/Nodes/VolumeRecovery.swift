@@ -9,7 +9,7 @@ public enum VolumeRecovery {
   public static let lostMessage = "the node no longer has the deleted volume"
 
   /// Returns the UID under which the volumes of a namespace are recorded.
-  public static func owner(ofNamespace meta: ObjectMeta) -> String {
+  public static func ownerUID(ofNamespace meta: ObjectMeta) -> String {
     meta.annotations[ownerAnnotation] ?? meta.uid
   }
 

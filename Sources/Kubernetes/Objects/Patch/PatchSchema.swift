@@ -14,7 +14,7 @@ struct PatchSchema {
   private let schema: Schema
 
   /// How one member merges.
-  struct Member {
+  struct MemberSchema {
     /// The schema of the member if it is an object, or of each element if it is a list.
     let shape: PatchSchema
     let strategy: FieldSchema.PatchStrategy
@@ -44,20 +44,20 @@ struct PatchSchema {
     self.schema = schema
   }
 
-  func member(_ name: String) -> Member {
+  func memberSchema(_ name: String) -> MemberSchema {
     switch form {
     case .type(let type):
       guard let field = type.field(name) else { break }
-      return Member(
+      return MemberSchema(
         shape: PatchSchema(field.type, schema: schema), strategy: field.patch,
         mergeKey: field.mergeKey)
     case .map(let element):
-      return Member(
+      return MemberSchema(
         shape: PatchSchema(element, schema: schema), strategy: FieldSchema.PatchStrategy(),
         mergeKey: nil)
     case .unknown: break
     }
-    return Member(
+    return MemberSchema(
       shape: PatchSchema(nil, schema: schema), strategy: FieldSchema.PatchStrategy(), mergeKey: nil)
   }
 }
@@ -70,7 +70,7 @@ enum PatchDirective {
   static let elementOrder = "$setElementOrder/"
 
   /// Returns the name of the list that a directive with this prefix refers to.
-  static func list(_ name: String, after prefix: String) -> String? {
+  static func listName(_ name: String, after prefix: String) -> String? {
     guard name.utf8.starts(with: prefix.utf8) else { return nil }
     return String(name.dropFirst(prefix.count))
   }

@@ -26,24 +26,24 @@ public enum StrategicMerge {
       }
     }
     var result = target
-    try retainKeys(of: patch, in: &result)
+    try applyRetainKeys(of: patch, in: &result)
     var removed: Set<JSONValue> = []
     for member in patch.members where member.name != PatchDirective.retainKeys {
-      if let list = PatchDirective.list(member.name, after: PatchDirective.elementOrder) {
+      if let list = PatchDirective.listName(member.name, after: PatchDirective.elementOrder) {
         // If the patch also has elements for the list, it is merged below, with that member.
         guard patch[list] == nil, case .array(let elements) = result[list] else { continue }
-        let field = shape.member(list)
+        let field = shape.memberSchema(list)
         let order = try ElementOrder(member.value, key: field.mergeKey)
-        result[list] = .array(order.arranged(elements, as: elements))
-      } else if let list = PatchDirective.list(member.name, after: PatchDirective.deleteFromList) {
+        result[list] = .array(order.reordered(elements, as: elements))
+      } else if let list = PatchDirective.listName(member.name, after: PatchDirective.deleteFromList) {
         guard let deleted = member.value.array else { throw .deletionsMalformed(list) }
         guard case .array(let elements) = result[list] else { continue }
         let deletedSet = Set(deleted)
         result[list] = .array(elements.filter { !deletedSet.contains($0) })
       } else {
         let order = patch[PatchDirective.elementOrder + member.name]
-        let value = try merged(
-          member, into: result[member.name], order: order, shape.member(member.name))
+        let value = try mergedValue(
+          member, into: result[member.name], order: order, shape.memberSchema(member.name))
         result[member.name] = value ?? JSONValue.null
         if case .none = value { removed.insert(.string(member.name)) }
       }
@@ -53,9 +53,9 @@ public enum StrategicMerge {
   }
 
   /// Returns the merged value of a member, or nil if the member is removed.
-  private static func merged(
+  private static func mergedValue(
     _ member: JSONObject.Member, into target: JSONValue?, order: JSONValue?,
-    _ field: PatchSchema.Member
+    _ field: PatchSchema.MemberSchema
   ) throws(StrategicMergeError) -> JSONValue? {
     switch member.value {
     case .null: return nil
@@ -67,14 +67,14 @@ public enum StrategicMerge {
       return .object(
         try merge(patch, into: isMerged ? old ?? JSONObject() : JSONObject(), field.shape))
     case .array(let patch):
-      guard field.mergesList else { return .array(try replacement(patch, field.shape)) }
-      let list = ListMerge(name: member.name, field: field)
+      guard field.mergesList else { return .array(try replacementList(patch, field.shape)) }
+      let list = ListMerger(name: member.name, field: field)
       return .array(try list.merge(patch, into: target?.array ?? [], order: order))
     }
   }
 
   /// The elements of a list that is replaced, without directives and nulls.
-  private static func replacement(
+  private static func replacementList(
     _ patch: [JSONValue], _ shape: PatchSchema
   ) throws(StrategicMergeError) -> [JSONValue] {
     var elements: [JSONValue] = []
@@ -90,7 +90,7 @@ public enum StrategicMerge {
   }
 
   /// Removes the members that `$retainKeys` does not list.
-  private static func retainKeys(
+  private static func applyRetainKeys(
     of patch: JSONObject, in target: inout JSONObject
   ) throws(StrategicMergeError) {
     guard let directive = patch[PatchDirective.retainKeys] else { return }
@@ -103,9 +103,9 @@ public enum StrategicMerge {
   }
 
   /// Merges one list element by element.
-  private struct ListMerge {
+  private struct ListMerger {
     let name: String
-    let field: PatchSchema.Member
+    let field: PatchSchema.MemberSchema
 
     /// The number of times that a patch may merge into one element. Each merge copies the element.
     private static let repeatsMax = 8
@@ -126,21 +126,21 @@ public enum StrategicMerge {
       guard hasObjects else {
         var seen: Set<JSONValue> = []
         let merged = elements.filter { seen.insert($0).inserted }
-        try requestedOrder?.check(patch, of: name)
+        try requestedOrder?.validateOrder(patch, of: name)
         let patched = try ElementOrder(.array(patch), key: nil)
-        return (requestedOrder ?? patched).arranged(merged, as: target)
+        return (requestedOrder ?? patched).reordered(merged, as: target)
       }
       guard let key = field.mergeKey else { throw .listWithoutMergeKey(name) }
-      let (retained, changes) = try withoutDirectives(patch, target, key)
+      let (retained, changes) = try applyDirectives(patch, target, key)
       let merged = try mergeObjects(changes, into: retained, key)
-      try requestedOrder?.check(changes, of: name)
+      try requestedOrder?.validateOrder(changes, of: name)
       let patched = try ElementOrder(.array(changes), key: key)
-      return (requestedOrder ?? patched).arranged(merged, as: target)
+      return (requestedOrder ?? patched).reordered(merged, as: target)
     }
 
     /// Applies `$patch: delete` and `replace`. Returns the remaining elements of the target and of
     /// the patch.
-    private func withoutDirectives(
+    private func applyDirectives(
       _ patch: [JSONValue], _ target: [JSONValue], _ key: String
     ) throws(StrategicMergeError) -> (kept: [JSONValue], changes: [JSONValue]) {
       var changes: [JSONValue] = []
@@ -211,22 +211,22 @@ private struct ElementOrder {
     self.key = key
     guard let elements = order.array else { throw .elementOrderMalformed }
     for (position, element) in elements.enumerated() {
-      guard let value = Self.identity(element, key) else { throw .elementOrderMalformed }
+      guard let value = Self.mergeKeyValue(element, key) else { throw .elementOrderMalformed }
       positions[value] = positions[value] ?? position
     }
   }
 
-  private static func identity(_ element: JSONValue, _ key: String?) -> JSONValue? {
+  private static func mergeKeyValue(_ element: JSONValue, _ key: String?) -> JSONValue? {
     guard let key, element.object != nil else { return element }
     return element[key]
   }
 
   private func position(of element: JSONValue) -> Int? {
-    Self.identity(element, key).flatMap { positions[$0] }
+    Self.mergeKeyValue(element, key).flatMap { positions[$0] }
   }
 
   /// Throws unless every element of the patch is listed, in the same order.
-  func check(_ patch: [JSONValue], of list: String) throws(StrategicMergeError) {
+  func validateOrder(_ patch: [JSONValue], of list: String) throws(StrategicMergeError) {
     guard !positions.isEmpty else { return }
     var last = -1
     for element in patch {
@@ -239,22 +239,22 @@ private struct ElementOrder {
 
   /// Returns the listed elements in the requested order. Each other element is placed before the
   /// first listed element that followed it in the old list.
-  func arranged(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
+  func reordered(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
     var oldPositions: [JSONValue: Int] = [:]
     for (position, element) in old.enumerated() {
-      guard let value = Self.identity(element, key), oldPositions[value] == nil else { continue }
+      guard let value = Self.mergeKeyValue(element, key), oldPositions[value] == nil else { continue }
       oldPositions[value] = position
     }
     let named = merged.enumerated().compactMap { index, element in
       position(of: element).map { (place: $0, index: index) }
     }.sorted { ($0.place, $0.index) < ($1.place, $1.index) }.map { merged[$0.index] }
     let others = merged.filter { position(of: $0) == nil }.map { element in
-      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPositions[$0] })
+      (element: element, oldPlace: Self.mergeKeyValue(element, key).flatMap { oldPositions[$0] })
     }
     var result: [JSONValue] = []
     var rest = others[...]
     for element in named {
-      let oldPosition = Self.identity(element, key).flatMap { oldPositions[$0] }
+      let oldPosition = Self.mergeKeyValue(element, key).flatMap { oldPositions[$0] }
       while let other = rest.first, let oldPosition,
         let otherPosition = other.oldPlace, otherPosition < oldPosition
       {

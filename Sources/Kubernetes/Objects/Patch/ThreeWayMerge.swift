@@ -8,22 +8,22 @@ public import JSON
 public enum ThreeWayMerge {
   /// Returns a strategic merge patch for `current`, which is empty if nothing changes. Without a
   /// type, lists are replaced entirely.
-  public static func patch(
+  public static func makePatch(
     original: JSONObject?, modified: JSONObject, current: JSONObject, type: TypeSchema?,
     schema: Schema = .kubernetes
   ) -> JSONObject {
-    difference(
+    computePatch(
       original ?? JSONObject(), modified, current, PatchSchema(type, schema: schema),
       retainsKeys: false)
   }
 
-  private static func difference(
+  private static func computePatch(
     _ original: JSONObject, _ modified: JSONObject, _ current: JSONObject, _ shape: PatchSchema,
     retainsKeys: Bool
   ) -> JSONObject {
     var patch = JSONObject()
     for member in modified.members {
-      let field = shape.member(member.name)
+      let field = shape.memberSchema(member.name)
       let before = original[member.name]
       guard let live = current[member.name], !live.isNull else {
         if !member.value.isNull { patch[member.name] = member.value }
@@ -31,14 +31,14 @@ public enum ThreeWayMerge {
       }
       switch (member.value, live) {
       case (.object(let desired), .object(let live)) where !field.strategy.replaces:
-        let inner = difference(
+        let inner = computePatch(
           before?.object ?? JSONObject(), desired, live, field.shape,
           retainsKeys: field.strategy.retainsKeys)
         if !inner.isEmpty { patch[member.name] = .object(inner) }
       case (.array(let desired), .array(let live)) where field.mergesList:
         let list = ListDifference(
           original: before?.array ?? [], modified: desired, current: live, field: field)
-        list.write(into: &patch, name: member.name)
+        list.writeDifference(into: &patch, name: member.name)
       default:
         if member.value != live { patch[member.name] = member.value }
       }
@@ -46,12 +46,12 @@ public enum ThreeWayMerge {
     for member in original.members where modified[member.name] == nil {
       if let live = current[member.name], !live.isNull { patch[member.name] = .null }
     }
-    if retainsKeys { retainKeys(modified, current, &patch) }
+    if retainsKeys { addRetainKeysDirective(modified, current, &patch) }
     return patch
   }
 
   /// Adds `$retainKeys` if other members must be removed, as for mutually exclusive fields.
-  private static func retainKeys(
+  private static func addRetainKeysDirective(
     _ modified: JSONObject, _ current: JSONObject, _ patch: inout JSONObject
   ) {
     let retained = modified.members.filter { !$0.value.isNull }.map(\.name)
@@ -65,9 +65,9 @@ public enum ThreeWayMerge {
     let original: [JSONValue]
     let modified: [JSONValue]
     let current: [JSONValue]
-    let field: PatchSchema.Member
+    let field: PatchSchema.MemberSchema
 
-    func write(into patch: inout JSONObject, name: String) {
+    func writeDifference(into patch: inout JSONObject, name: String) {
       let hasObjects = (modified + current + original).contains { $0.object != nil }
       guard hasObjects else { return writeScalars(into: &patch, name: name) }
       guard let key = field.mergeKey, isMergeable(key) else {
@@ -106,9 +106,9 @@ public enum ThreeWayMerge {
       if hasDuplicateKeys(modified, key) || hasDuplicateKeys(current, key) {
         return writeWithDuplicateKeys(into: &patch, name: name, key: key)
       }
-      let existing = Self.byKey(current, key)
-      let before = Self.byKey(original, key)
-      let desired = Self.byKey(modified, key)
+      let existing = Self.indexedByKey(current, key)
+      let before = Self.indexedByKey(original, key)
+      let desired = Self.indexedByKey(modified, key)
       var changes: [JSONValue] = []
       for element in modified {
         guard let value = element[key], case .object(let object) = element else { continue }
@@ -116,7 +116,7 @@ public enum ThreeWayMerge {
           changes.append(element)
           continue
         }
-        var inner = difference(
+        var inner = computePatch(
           before[value] ?? JSONObject(), object, live, field.shape,
           retainsKeys: field.strategy.retainsKeys)
         guard !inner.isEmpty else { continue }
@@ -164,7 +164,7 @@ public enum ThreeWayMerge {
             return false
           }
           return desired[key] == live[key]
-            && difference(JSONObject(), desired, live, field.shape, retainsKeys: false).isEmpty
+            && computePatch(JSONObject(), desired, live, field.shape, retainsKeys: false).isEmpty
         }
       guard !isSame else { return }
       var replacement = JSONObject()
@@ -173,7 +173,7 @@ public enum ThreeWayMerge {
     }
 
     /// The first element of each key.
-    private static func byKey(_ elements: [JSONValue], _ key: String) -> [JSONValue: JSONObject] {
+    private static func indexedByKey(_ elements: [JSONValue], _ key: String) -> [JSONValue: JSONObject] {
       var objects: [JSONValue: JSONObject] = [:]
       for element in elements {
         guard let value = element[key], let object = element.object, objects[value] == nil else {

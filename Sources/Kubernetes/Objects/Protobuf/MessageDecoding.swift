@@ -3,22 +3,22 @@ import JSON
 import Protobuf
 
 /// Decodes a protobuf message into the JSON that Kubernetes writes for it.
-struct MessageDecoding {
+struct MessageDecoder {
   /// The number of enclosing messages.
   let depth: Int
   let budget: ValueBudget
 
-  private var inner: MessageDecoding { MessageDecoding(depth: depth + 1, budget: budget) }
+  private var inner: MessageDecoder { MessageDecoder(depth: depth + 1, budget: budget) }
 
   private typealias Failure = ProtobufObjectError
 
-  func object(_ bytes: Bytes, _ type: TypeSchema) throws(ProtobufObjectError) -> JSONObject {
+  func decodeObject(_ bytes: Bytes, _ type: TypeSchema) throws(ProtobufObjectError) -> JSONObject {
     guard depth < ProtobufReader.depthMax else { throw .tooDeep }
     guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
     var found: [String: JSONValue] = [:]
-    if let table = MessageTable.kubernetes[type.name] {
+    if let table = MessageFieldTable.kubernetes[type.name] {
       do throws(ProtobufError) {
-        try read(bytes, table, into: &found)
+        try decodeFields(bytes, table, into: &found)
       } catch {
         throw .malformed(error)
       }
@@ -29,7 +29,7 @@ struct MessageDecoding {
         if field.isPointer || !field.omitsEmpty || !isEmpty(value, field) {
           object[field.name] = value
         }
-      } else if let value = try zero(field) {
+      } else if let value = try valueForMissingField(field) {
         object[field.name] = value
       }
     }
@@ -40,37 +40,37 @@ struct MessageDecoding {
 
   /// Reads the fields of a message into `found`. Values that JSON cannot represent become null, and
   /// invalid input throws a protobuf error.
-  private func read(
-    _ bytes: Bytes, _ table: MessageTable, into found: inout [String: JSONValue]
+  private func decodeFields(
+    _ bytes: Bytes, _ table: MessageFieldTable, into found: inout [String: JSONValue]
   ) throws(ProtobufError) {
     var reader = ProtobufReader(bytes)
     while let tag = try reader.nextField() {
       switch table.slots[tag.number] {
       case nil: try reader.skip(tag)
-      case .inlined(let inner)?: try read(try reader.readBytes(tag), inner, into: &found)
+      case .inlined(let inner)?: try decodeFields(try reader.readBytes(tag), inner, into: &found)
       case .field(let field)?:
         switch field.type {
         case .list(let element) where field.wireType == nil:
-          let value = try value(element, tag, &reader)
+          let value = try decodeValue(element, tag, &reader)
           var elements = found.removeValue(forKey: field.name)?.array ?? []
           elements.append(value)
           found[field.name] = .array(elements)
         case .list:
-          found[field.name] = .array(try strings(try reader.readBytes(tag)))
+          found[field.name] = .array(try decodeStringList(try reader.readBytes(tag)))
         case .map(let element):
-          let entry = try entry(
+          let entry = try decodeMapEntry(
             try reader.readBytes(tag), element, isWrapped: field.wireType != nil)
           var entries = found.removeValue(forKey: field.name)?.object ?? JSONObject()
           entries[entry.name] = entry.value
           found[field.name] = .object(entries)
         case .string, .bytes, .int32, .int64, .double, .boolean, .any, .object:
-          found[field.name] = try value(field.type, tag, &reader)
+          found[field.name] = try decodeValue(field.type, tag, &reader)
         }
       }
     }
   }
 
-  private func entry(
+  private func decodeMapEntry(
     _ bytes: Bytes, _ type: FieldType, isWrapped: Bool
   ) throws(ProtobufError) -> JSONObject.Member {
     var reader = ProtobufReader(bytes)
@@ -79,16 +79,16 @@ struct MessageDecoding {
     while let tag = try reader.nextField() {
       switch tag.number {
       case 1: name = try reader.readString(tag)
-      case 2 where isWrapped: found = .array(try strings(try reader.readBytes(tag)))
-      case 2: found = try value(type, tag, &reader)
+      case 2 where isWrapped: found = .array(try decodeStringList(try reader.readBytes(tag)))
+      case 2: found = try decodeValue(type, tag, &reader)
       default: try reader.skip(tag)
       }
     }
-    return .init(name: name, value: found ?? (isWrapped ? .array([]) : zero(type)))
+    return .init(name: name, value: found ?? (isWrapped ? .array([]) : zeroValue(type)))
   }
 
   /// Decodes a message that wraps a list of strings, such as ExtraValue or Verbs.
-  private func strings(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
+  private func decodeStringList(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
     var reader = ProtobufReader(bytes)
     var strings: [JSONValue] = []
     while let tag = try reader.nextField() {
@@ -101,7 +101,7 @@ struct MessageDecoding {
     return strings
   }
 
-  private func value(
+  private func decodeValue(
     _ type: FieldType, _ tag: ProtobufField, _ reader: inout ProtobufReader
   ) throws(ProtobufError) -> JSONValue {
     switch type {
@@ -113,11 +113,11 @@ struct MessageDecoding {
       let number = Double(bitPattern: try reader.readFixed64(tag))
       return JSONNumber(number).map(JSONValue.number) ?? .null
     case .boolean: return .bool(try reader.readBool(tag))
-    case .any: return try SpecialForms.json(try reader.readBytes(tag), inside: self)
+    case .any: return try SpecialTypeCodec.decodeEmbeddedValue(try reader.readBytes(tag), inside: self)
     case .object(let name):
       let bytes = try reader.readBytes(tag)
       guard let type = Schema.kubernetes.type(name) else { return .null }
-      return try message(bytes, type, tag)
+      return try decodeMessage(bytes, type, tag)
     // Lists and maps are never nested directly, only within messages.
     case .list, .map:
       try reader.skip(tag)
@@ -125,14 +125,14 @@ struct MessageDecoding {
     }
   }
 
-  private func message(
+  private func decodeMessage(
     _ bytes: Bytes, _ type: TypeSchema, _ tag: ProtobufField
   ) throws(ProtobufError) -> JSONValue {
     guard type.form == .fields else {
-      return try SpecialForms.decode(bytes, type.form, inside: self)
+      return try SpecialTypeCodec.decode(bytes, type.form, inside: self)
     }
     do throws(ProtobufObjectError) {
-      return .object(try inner.object(bytes, type))
+      return .object(try inner.decodeObject(bytes, type))
     } catch {
       switch error {
       case .malformed(let inner): throw inner
@@ -163,7 +163,7 @@ struct MessageDecoding {
   }
 
   /// Returns the JSON value for a field that is missing from the message, or nil if JSON omits it.
-  private func zero(_ field: FieldSchema) throws(ProtobufObjectError) -> JSONValue? {
+  private func valueForMissingField(_ field: FieldSchema) throws(ProtobufObjectError) -> JSONValue? {
     switch field.wire {
     case .envelope, .none, .nested: return .none
     case .number: break
@@ -171,11 +171,11 @@ struct MessageDecoding {
     let isIncluded = !field.omitsEmpty
     if field.isPointer { return isIncluded ? JSONValue.null : Optional.none }
     guard case .object(let name) = field.type else {
-      return isIncluded ? zero(field.type) : Optional.none
+      return isIncluded ? zeroValue(field.type) : Optional.none
     }
     guard let type = Schema.kubernetes.type(name) else { return .none }
     switch type.form {
-    case .fields: return .object(try inner.object(Bytes(), type))
+    case .fields: return .object(try inner.decodeObject(Bytes(), type))
     case .quantity: return isIncluded ? "0" : Optional.none
     case .intOrString: return isIncluded ? 0 : Optional.none
     case .duration: return "0s"
@@ -184,7 +184,7 @@ struct MessageDecoding {
     }
   }
 
-  private func zero(_ type: FieldType) -> JSONValue {
+  private func zeroValue(_ type: FieldType) -> JSONValue {
     switch type {
     case .string, .bytes: ""
     case .int32, .int64, .double: 0

@@ -3,45 +3,45 @@ import JSON
 import Protobuf
 
 /// Encodes JSON of a given type as its protobuf message.
-struct MessageEncoding {
+struct MessageEncoder {
   /// The number of enclosing messages.
   let depth: Int
 
-  func message(
+  func encodeMessage(
     _ value: JSONValue, _ type: TypeSchema, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
     // Every stored object must have a protobuf form, so the limit is that of JSON.
     guard depth <= JSONOptions().depthMax else { throw .tooDeep }
     guard type.form == .fields else {
-      guard let bytes = try SpecialForms.encode(value, type.form, inside: self) else {
+      guard let bytes = try SpecialTypeCodec.encode(value, type.form, inside: self) else {
         throw .badValue(field: path)
       }
       return bytes
     }
     guard let object = value.object else { throw .badValue(field: path) }
-    let table = MessageTable.kubernetes[type.name] ?? MessageTable()
-    return try message(object, table, at: path)
+    let table = MessageFieldTable.kubernetes[type.name] ?? MessageFieldTable()
+    return try encodeMessage(object, table, at: path)
   }
 
   /// Encodes the fields in field number order, as Kubernetes does.
-  private func message(
-    _ object: JSONObject, _ table: MessageTable, at path: String
+  private func encodeMessage(
+    _ object: JSONObject, _ table: MessageFieldTable, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
     var buffer = ByteBuffer()
     for (number, slot) in table.slots.sorted(by: { $0.key < $1.key }) {
       switch slot {
       case .inlined(let inner):
-        let bytes = try message(object, inner, at: path)
+        let bytes = try encodeMessage(object, inner, at: path)
         if !bytes.isEmpty { buffer.write(bytes: bytes, field: number) }
       case .field(let field):
         guard let value = object[field.name], !value.isNull else { continue }
-        try write(value, field, number, at: "\(path).\(field.name)", into: &buffer)
+        try writeField(value, field, number, at: "\(path).\(field.name)", into: &buffer)
       }
     }
     return buffer.take()
   }
 
-  private func write(
+  private func writeField(
     _ value: JSONValue, _ field: FieldSchema, _ number: UInt32, at path: String,
     into buffer: inout ByteBuffer
   ) throws(ProtobufObjectError) {
@@ -49,11 +49,11 @@ struct MessageEncoding {
     case .list(let element):
       guard let elements = value.array else { throw .badValue(field: path) }
       if field.wireType != nil {
-        buffer.write(bytes: try strings(value, at: path), field: number)
+        buffer.write(bytes: try encodeStringList(value, at: path), field: number)
         return
       }
       for element in elements.enumerated().map({ ($0, $1, element) }) {
-        try write(element.1, element.2, number, at: "\(path)[\(element.0)]", into: &buffer)
+        try writeValue(element.1, element.2, number, at: "\(path)[\(element.0)]", into: &buffer)
       }
     case .map(let element):
       guard let entries = value.object else { throw .badValue(field: path) }
@@ -61,20 +61,20 @@ struct MessageEncoding {
         var inner = ByteBuffer()
         inner.write(string: entry.name, field: 1)
         if field.wireType != nil {
-          inner.write(bytes: try strings(entry.value, at: path), field: 2)
+          inner.write(bytes: try encodeStringList(entry.value, at: path), field: 2)
         } else if !entry.value.isNull {
-          try write(
+          try writeValue(
             entry.value, element, 2, at: "\(path)[\(entry.name.truncated(bytesMax: 64))]",
             into: &inner)
         }
         buffer.write(bytes: inner.take(), field: number)
       }
     case .string, .bytes, .int32, .int64, .double, .boolean, .any, .object:
-      try write(value, field.type, number, at: path, into: &buffer)
+      try writeValue(value, field.type, number, at: path, into: &buffer)
     }
   }
 
-  private func strings(_ value: JSONValue, at path: String) throws(ProtobufObjectError) -> Bytes {
+  private func encodeStringList(_ value: JSONValue, at path: String) throws(ProtobufObjectError) -> Bytes {
     var buffer = ByteBuffer()
     for element in value.array ?? [] {
       guard let text = element.string else { throw .badValue(field: path) }
@@ -83,7 +83,7 @@ struct MessageEncoding {
     return buffer.take()
   }
 
-  private func write(
+  private func writeValue(
     _ value: JSONValue, _ type: FieldType, _ number: UInt32, at path: String,
     into buffer: inout ByteBuffer
   ) throws(ProtobufObjectError) {
@@ -108,7 +108,7 @@ struct MessageEncoding {
     case (.object(let name), _):
       guard let type = Schema.kubernetes.type(name) else { throw .badValue(field: path) }
       buffer.write(
-        bytes: try MessageEncoding(depth: depth + 1).message(value, type, at: path), field: number)
+        bytes: try MessageEncoder(depth: depth + 1).encodeMessage(value, type, at: path), field: number)
     default: throw .badValue(field: path)
     }
   }

@@ -1,15 +1,15 @@
 /// Maps the field numbers of a message to their schemas.
-struct MessageTable: Sendable {
-  indirect enum Slot: Sendable {
+struct MessageFieldTable: Sendable {
+  indirect enum FieldEntry: Sendable {
     case field(FieldSchema)
     /// A message whose fields JSON inlines.
-    case inlined(MessageTable)
+    case inlined(MessageFieldTable)
   }
 
-  private(set) var slots: [UInt32: Slot] = [:]
+  private(set) var slots: [UInt32: FieldEntry] = [:]
 
-  static let kubernetes: [String: MessageTable] = Dictionary(
-    uniqueKeysWithValues: Schema.kubernetes.types.map { ($0.name, MessageTable(of: $0)) })
+  static let kubernetes: [String: MessageFieldTable] = Dictionary(
+    uniqueKeysWithValues: Schema.kubernetes.types.map { ($0.name, MessageFieldTable(of: $0)) })
 
   init() {}
 
@@ -29,7 +29,7 @@ struct MessageTable: Sendable {
       slots[first] = .field(field)
       return
     }
-    var inner = MessageTable()
+    var inner = MessageFieldTable()
     if case .inlined(let table)? = slots[first] { inner = table }
     inner.add(field, at: numbers.dropFirst())
     slots[first] = .inlined(inner)

@@ -39,14 +39,14 @@ public enum ProtobufObject {
     -> JSONObject
   {
     guard bytes.hasPrefix(magic) else { throw .notEnveloped }
-    let unknown = try Unknown(bytes.dropFirst(magic.count))
+    let unknown = try RuntimeUnknown(bytes.dropFirst(magic.count))
     guard
       let type = Schema.kubernetes.type(apiVersion: unknown.apiVersion, kind: unknown.kind),
       type.form == .fields, type.hasProtobuf
     else { throw .unknownKind(apiVersion: unknown.apiVersion, kind: unknown.kind) }
     let content: JSONObject
     do throws(ProtobufObjectError) {
-      content = try MessageDecoding(depth: depth, budget: budget).object(unknown.raw, type)
+      content = try MessageDecoder(depth: depth, budget: budget).decodeObject(unknown.raw, type)
     } catch {
       // A nested message can only report that it is malformed, so recover the actual cause here.
       if budget.isExhausted { throw .tooManyValues }
@@ -70,12 +70,12 @@ public enum ProtobufObject {
     guard let type = Schema.kubernetes.type(apiVersion: apiVersion, kind: kind),
       type.form == .fields, type.hasProtobuf
     else { throw .unknownKind(apiVersion: apiVersion, kind: kind) }
-    let raw = try MessageEncoding(depth: 0).message(.object(object), type, at: kind)
-    return enveloped(raw, apiVersion: apiVersion, kind: kind)
+    let raw = try MessageEncoder(depth: 0).encodeMessage(.object(object), type, at: kind)
+    return wrapInEnvelope(raw, apiVersion: apiVersion, kind: kind)
   }
 
   /// Wraps a message in the envelope that identifies its kind.
-  public static func enveloped(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
+  public static func wrapInEnvelope(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
     var meta = ByteBuffer()
     meta.write(string: apiVersion, field: 1)
     meta.write(string: kind, field: 2)
@@ -90,7 +90,7 @@ public enum ProtobufObject {
 }
 
 /// runtime.Unknown
-private struct Unknown {
+private struct RuntimeUnknown {
   var apiVersion = ""
   var kind = ""
   var raw = Bytes()

@@ -3,31 +3,31 @@ import JSON
 import Protobuf
 
 /// Converts the types whose JSON form is not an object of their message's fields.
-enum SpecialForms {
+enum SpecialTypeCodec {
   static func decode(
-    _ bytes: Bytes, _ form: TypeSchema.Form, inside decoding: MessageDecoding
+    _ bytes: Bytes, _ form: TypeSchema.JSONForm, inside decoding: MessageDecoder
   ) throws(ProtobufError) -> JSONValue {
     switch form {
-    case .quantity: return try .string(text(bytes, field: 1))
-    case .intOrString: return try intOrString(bytes)
-    case .time, .microTime: return try time(bytes, isMicro: form == .microTime)
-    case .duration: return try .string(Duration.nanoseconds(number(bytes, field: 1)).goText)
+    case .quantity: return try .string(decodeString(bytes, field: 1))
+    case .intOrString: return try decodeIntOrString(bytes)
+    case .time, .microTime: return try decodeTime(bytes, isMicro: form == .microTime)
+    case .duration: return try .string(Duration.nanoseconds(decodeInteger(bytes, field: 1)).goText)
     case .any, .anyObject:
       var reader = ProtobufReader(bytes)
       var raw = Bytes()
       while let tag = try reader.nextField() {
         if tag.number == 1 { raw = try reader.readBytes(tag) } else { try reader.skip(tag) }
       }
-      return try json(raw, inside: decoding)
+      return try decodeEmbeddedValue(raw, inside: decoding)
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-      return try schemaUnion(bytes, form, inside: decoding)
+      return try decodeSchemaUnion(bytes, form, inside: decoding)
     case .fields: preconditionFailure("a message of fields has no special form")
     }
   }
 
   /// Decodes an embedded value, which is JSON or an enveloped protobuf object. Returns null if it
   /// is neither. An embedded object counts towards the limits of the message around it.
-  static func json(_ raw: Bytes, inside decoding: MessageDecoding) throws(ProtobufError)
+  static func decodeEmbeddedValue(_ raw: Bytes, inside decoding: MessageDecoder) throws(ProtobufError)
     -> JSONValue
   {
     if raw.hasPrefix(ProtobufObject.magic) {
@@ -48,7 +48,7 @@ enum SpecialForms {
     }
   }
 
-  private static func text(_ bytes: Bytes, field: UInt32) throws(ProtobufError) -> String {
+  private static func decodeString(_ bytes: Bytes, field: UInt32) throws(ProtobufError) -> String {
     var reader = ProtobufReader(bytes)
     var text = ""
     while let tag = try reader.nextField() {
@@ -57,7 +57,7 @@ enum SpecialForms {
     return text.isEmpty ? "0" : text
   }
 
-  private static func number(_ bytes: Bytes, field: UInt32) throws(ProtobufError) -> Int64 {
+  private static func decodeInteger(_ bytes: Bytes, field: UInt32) throws(ProtobufError) -> Int64 {
     var reader = ProtobufReader(bytes)
     var number: Int64 = 0
     while let tag = try reader.nextField() {
@@ -66,7 +66,7 @@ enum SpecialForms {
     return number
   }
 
-  private static func intOrString(_ bytes: Bytes) throws(ProtobufError) -> JSONValue {
+  private static func decodeIntOrString(_ bytes: Bytes) throws(ProtobufError) -> JSONValue {
     var reader = ProtobufReader(bytes)
     var isText = false
     var number: Int32 = 0
@@ -83,10 +83,10 @@ enum SpecialForms {
   }
 
   /// Decodes a time. An empty message, or a time that RFC 3339 cannot represent, becomes null.
-  private static func time(_ bytes: Bytes, isMicro: Bool) throws(ProtobufError) -> JSONValue {
+  private static func decodeTime(_ bytes: Bytes, isMicro: Bool) throws(ProtobufError) -> JSONValue {
     guard !bytes.isEmpty else { return .null }
-    let seconds = try number(bytes, field: 1)
-    let nanoseconds = try number(bytes, field: 2)
+    let seconds = try decodeInteger(bytes, field: 1)
+    let nanoseconds = try decodeInteger(bytes, field: 2)
     guard (-62_135_596_800..<253_402_300_800).contains(seconds),
       (0..<1_000_000_000).contains(nanoseconds)
     else { return .null }
@@ -97,8 +97,8 @@ enum SpecialForms {
     return .string("\(secondsText.dropLast()).\(fraction)Z")
   }
 
-  private static func schemaUnion(
-    _ bytes: Bytes, _ form: TypeSchema.Form, inside decoding: MessageDecoding
+  private static func decodeSchemaUnion(
+    _ bytes: Bytes, _ form: TypeSchema.JSONForm, inside decoding: MessageDecoder
   ) throws(ProtobufError) -> JSONValue {
     guard let type = Schema.kubernetes.type("apiextensions.v1.JSONSchemaProps") else {
       return .null
@@ -112,10 +112,10 @@ enum SpecialForms {
     let schemaField: UInt32 = form == .schemaOrBoolean ? 2 : 1
     while let tag = try reader.nextField() {
       switch tag.number {
-      case schemaField: schema = try self.schema(try reader.readBytes(tag), type, decoding)
+      case schemaField: schema = try self.decodeSchema(try reader.readBytes(tag), type, decoding)
       case 1: flag = try reader.readBool(tag)
       case 2 where form == .schemaOrStrings: others.append(.string(try reader.readString(tag)))
-      case 2: others.append(try self.schema(try reader.readBytes(tag), type, decoding))
+      case 2: others.append(try self.decodeSchema(try reader.readBytes(tag), type, decoding))
       default: try reader.skip(tag)
       }
     }
@@ -123,14 +123,14 @@ enum SpecialForms {
     return form == .schemaOrBoolean ? .bool(flag) : .array(others)
   }
 
-  private static func schema(
-    _ bytes: Bytes, _ type: TypeSchema, _ decoding: MessageDecoding
+  private static func decodeSchema(
+    _ bytes: Bytes, _ type: TypeSchema, _ decoding: MessageDecoder
   ) throws(ProtobufError) -> JSONValue {
     do throws(ProtobufObjectError) {
       return .object(
-        try MessageDecoding(
+        try MessageDecoder(
           depth: decoding.depth + 1, budget: decoding.budget
-        ).object(bytes, type))
+        ).decodeObject(bytes, type))
     } catch {
       if case .malformed(let inner) = error { throw inner }
       throw .tooDeep(offset: 0)
@@ -141,7 +141,7 @@ enum SpecialForms {
 
   /// Returns the message for a value, or nil if the value is invalid for the type.
   static func encode(
-    _ value: JSONValue, _ form: TypeSchema.Form, inside encoding: MessageEncoding
+    _ value: JSONValue, _ form: TypeSchema.JSONForm, inside encoding: MessageEncoder
   ) throws(ProtobufObjectError) -> Bytes? {
     var buffer = ByteBuffer()
     switch form {
@@ -166,9 +166,9 @@ enum SpecialForms {
       }
     case .time, .microTime:
       guard let text = value.string, let time = WallTime(rfc3339: text) else { return nil }
-      buffer.write(varint: UInt64(bitPattern: seconds(time)), field: 1)
+      buffer.write(varint: UInt64(bitPattern: unixSeconds(time)), field: 1)
       buffer.write(
-        varint: form == .microTime ? UInt64(nanoseconds(of: text)) : 0, field: 2)
+        varint: form == .microTime ? UInt64(fractionalNanoseconds(of: text)) : 0, field: 2)
     case .duration:
       guard let text = value.string, let nanoseconds = Duration(goText: text)?.nanoseconds else {
         return nil
@@ -184,13 +184,13 @@ enum SpecialForms {
     return buffer.take()
   }
 
-  private static func seconds(_ time: WallTime) -> Int64 {
+  private static func unixSeconds(_ time: WallTime) -> Int64 {
     let (quotient, remainder) = time.milliseconds.quotientAndRemainder(dividingBy: 1000)
     return remainder < 0 ? quotient - 1 : quotient
   }
 
   /// Returns the fractional seconds of an RFC 3339 time, in nanoseconds.
-  private static func nanoseconds(of text: String) -> Int64 {
+  private static func fractionalNanoseconds(of text: String) -> Int64 {
     guard let point = text.firstIndex(of: ".") else { return 0 }
     let digits = text[text.index(after: point)...].prefix { $0.isASCII && $0.isNumber }.prefix(9)
     let padded = digits + String(repeating: "0", count: 9 - digits.count)
@@ -198,7 +198,7 @@ enum SpecialForms {
   }
 
   private static func encodeUnion(
-    _ value: JSONValue, _ form: TypeSchema.Form, inside encoding: MessageEncoding
+    _ value: JSONValue, _ form: TypeSchema.JSONForm, inside encoding: MessageEncoder
   ) throws(ProtobufObjectError) -> Bytes? {
     guard let type = Schema.kubernetes.type("apiextensions.v1.JSONSchemaProps") else { return nil }
     // The union and the schema in it are the same level of JSON.
@@ -209,7 +209,7 @@ enum SpecialForms {
     case .object:
       if form == .schemaOrBoolean { buffer.write(varint: 1, field: 1) }
       buffer.write(
-        bytes: try inner.message(value, type, at: "schema"), field: schemaField)
+        bytes: try inner.encodeMessage(value, type, at: "schema"), field: schemaField)
     case .bool(let flag) where form == .schemaOrBoolean:
       buffer.write(varint: flag ? 1 : 0, field: 1)
     case .array(let elements) where form != .schemaOrBoolean:
@@ -218,7 +218,7 @@ enum SpecialForms {
           guard let text = element.string else { return nil }
           buffer.write(string: text, field: 2)
         } else {
-          buffer.write(bytes: try inner.message(element, type, at: "schema"), field: 2)
+          buffer.write(bytes: try inner.encodeMessage(element, type, at: "schema"), field: 2)
         }
       }
     case .null, .bool, .number, .string, .array: return nil

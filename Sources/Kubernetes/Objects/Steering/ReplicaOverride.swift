@@ -53,7 +53,7 @@ public struct ReplicaOverride: Equatable, Sendable {
   }
 
   /// Returns the number of pods for a percentage, rounded up.
-  public static func pods(atPercent percent: Int64, of replicas: Int64) -> Int64 {
+  public static func podCount(atPercent percent: Int64, of replicas: Int64) -> Int64 {
     (replicas * percent + 99) / 100
   }
 }

@@ -8,7 +8,7 @@ public import JSON
 public struct AlwaysSerializedFields: Sendable {
   public static let kubernetes = AlwaysSerializedFields(.kubernetes)
 
-  private struct Fields: Sendable {
+  private struct TypeFields: Sendable {
     /// The fields that are serialized even if unset, with their zero values.
     var always: [JSONObject.Member] = []
     /// The fields that may contain objects with such fields.
@@ -22,16 +22,16 @@ public struct AlwaysSerializedFields: Sendable {
 
   private let schema: Schema
   /// One entry for each type of the schema.
-  private let fields: [Fields]
+  private let fields: [TypeFields]
 
   public init(_ schema: Schema) {
     self.schema = schema
     let typeIndices = Dictionary(
       uniqueKeysWithValues: schema.types.enumerated().map { ($0.element.name, $0.offset) })
     var fields = schema.types.map { type in
-      Fields(
+      TypeFields(
         always: type.fields.compactMap { field in
-          Self.zero(of: field, schema).map { JSONObject.Member(name: field.name, value: $0) }
+          Self.zeroValue(of: field, schema).map { JSONObject.Member(name: field.name, value: $0) }
         },
         nested: type.fields.compactMap { field in
           TypeShape(field.type, typeIndices).map { NestedField(name: field.name, shape: $0) }
@@ -55,27 +55,27 @@ public struct AlwaysSerializedFields: Sendable {
     self.fields = fields
   }
 
-  public func complete(_ object: inout JSONObject, of kind: Kind) {
+  public func addMissingFields(_ object: inout JSONObject, of kind: Kind) {
     guard let type = schema.typeIndex(of: kind) else { return }
-    _ = complete(&object, type)
+    _ = addMissingFields(&object, type)
   }
 
   /// Adds the missing fields to an object, based on its `apiVersion` and `kind`.
-  public func complete(_ object: inout JSONObject) {
+  public func addMissingFields(_ object: inout JSONObject) {
     guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let type = schema.typeIndex(apiVersion: version, kind: kind)
     else { return }
-    _ = complete(&object, type)
+    _ = addMissingFields(&object, type)
   }
 
   /// Returns whether a field was added.
-  private func complete(_ object: inout JSONObject, _ type: Int) -> Bool {
-    let check = schema.types[type].number(of: .withAlwaysWrittenFields)
+  private func addMissingFields(_ object: inout JSONObject, _ type: Int) -> Bool {
+    let check = schema.types[type].cacheKey(of: .withAlwaysWrittenFields)
     if object.hasPassed(check: check) { return false }
     var isChanged = false
     for nestedField in fields[type].nested {
       guard let value = object[nestedField.name],
-        let completed = completed(value, nestedField.shape)
+        let completed = addingMissingFields(value, nestedField.shape)
       else {
         continue
       }
@@ -93,14 +93,14 @@ public struct AlwaysSerializedFields: Sendable {
   }
 
   /// Returns nil if no field was missing, to avoid a copy.
-  private func completed(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+  private func addingMissingFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(var object)):
-      return complete(&object, type) ? .object(object) : nil
+      return addMissingFields(&object, type) ? .object(object) : nil
     case (.list(let element), .array(var elements)):
       var isChanged = false
       for index in elements.indices {
-        guard let completed = completed(elements[index], element) else { continue }
+        guard let completed = addingMissingFields(elements[index], element) else { continue }
         elements[index] = completed
         isChanged = true
       }
@@ -108,7 +108,7 @@ public struct AlwaysSerializedFields: Sendable {
     case (.map(let element), .object(var entries)):
       var isChanged = false
       for entry in entries.members {
-        guard let completed = completed(entry.value, element) else { continue }
+        guard let completed = addingMissingFields(entry.value, element) else { continue }
         entries[entry.name] = completed
         isChanged = true
       }
@@ -120,7 +120,7 @@ public struct AlwaysSerializedFields: Sendable {
   // MARK: - From the schema
 
   /// Returns the value that Go serializes for an unset field, or nil if Go omits the field.
-  private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
+  private static func zeroValue(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
     if field.wire == .envelope || field.omitsZero { return nil }
     var type: TypeSchema?
     if case .object(let name) = field.type { type = schema.type(name) }
@@ -131,17 +131,17 @@ public struct AlwaysSerializedFields: Sendable {
     case .int32, .int64, .double: return 0
     case .boolean: return false
     case .bytes, .any, .list, .map: return .null
-    case .object: return type.map { zero(of: $0, schema) } ?? .null
+    case .object: return type.map { zeroValue(of: $0, schema) } ?? .null
     }
   }
 
-  private static func zero(of type: TypeSchema, _ schema: Schema) -> JSONValue {
+  private static func zeroValue(of type: TypeSchema, _ schema: Schema) -> JSONValue {
     switch type.form {
     case .fields:
       .object(
         JSONObject(
           type.fields.compactMap { field in
-            zero(of: field, schema).map { .init(name: field.name, value: $0) }
+            zeroValue(of: field, schema).map { .init(name: field.name, value: $0) }
           }))
     case .quantity: "0"
     case .intOrString: 0

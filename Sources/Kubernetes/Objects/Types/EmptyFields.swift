@@ -5,16 +5,16 @@ public import JSON
 ///
 /// A Go pointer distinguishes empty from missing, as in `emptyDir: {}`, so both are preserved, as
 /// are map entries. The table is built once from the schema.
-public struct EmptyFields: Sendable {
-  static let kubernetes = EmptyFields(.kubernetes)
+public struct EmptyFieldRemover: Sendable {
+  static let kubernetes = EmptyFieldRemover(.kubernetes)
 
-  private struct Field: Sendable {
-    let omitted: Omitted
+  private struct FieldRule: Sendable {
+    let omitted: OmittedValue
     let shape: TypeShape?
   }
 
   /// The empty value that is omitted, in addition to null.
-  fileprivate enum Omitted: Sendable {
+  fileprivate enum OmittedValue: Sendable {
     /// No value is omitted, not even null.
     case nothing
     case null
@@ -27,7 +27,7 @@ public struct EmptyFields: Sendable {
 
   private let schema: Schema
   /// The fields of each type of the schema, in the schema's order.
-  private let fields: [[Field]]
+  private let fields: [[FieldRule]]
 
   private init(_ schema: Schema) {
     self.schema = schema
@@ -37,23 +37,23 @@ public struct EmptyFields: Sendable {
       case .fields: typeIndices[type.name] = position
       // A nested schema may appear wherever a list or a boolean may.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-        typeIndices[type.name] = schema.typeIndex(SchemaCheck.schemaProperties)
+        typeIndices[type.name] = schema.typeIndex(SchemaValidator.schemaProperties)
       case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break
       }
     }
     fields = schema.types.map { type in
-      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, typeIndices)) }
+      type.fields.map { FieldRule(omitted: OmittedValue($0), shape: TypeShape($0.type, typeIndices)) }
     }
   }
 
   /// Returns the object without its empty fields. Unknown fields are kept.
-  public static func removed(from object: JSONObject, of kind: Kind) -> JSONObject {
+  public static func removingEmptyFields(from object: JSONObject, of kind: Kind) -> JSONObject {
     let position = kubernetes.schema.typeIndex(of: kind)
     return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
   }
 
   /// Returns a nested object, given its type's name, without its empty fields.
-  public static func removed(from object: JSONObject, type name: String) -> JSONObject {
+  public static func removingEmptyFields(from object: JSONObject, type name: String) -> JSONObject {
     kubernetes.schema.typeIndex(name).flatMap { kubernetes.withoutEmptyFields(object, $0) }
       ?? object
   }
@@ -62,7 +62,7 @@ public struct EmptyFields: Sendable {
 
   private func withoutEmptyFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
     let typeSchema = schema.types[type]
-    let check = typeSchema.number(of: .withoutEmptyFields)
+    let check = typeSchema.cacheKey(of: .withoutEmptyFields)
     if object.hasPassed(check: check) { return nil }
     var members: [JSONObject.Member]?
     for (position, member) in object.members.enumerated() {
@@ -110,7 +110,7 @@ public struct EmptyFields: Sendable {
   }
 }
 
-extension EmptyFields.Omitted {
+extension EmptyFieldRemover.OmittedValue {
   fileprivate init(_ field: FieldSchema) {
     guard field.omitsEmpty else {
       self = .nothing

@@ -4,7 +4,7 @@ public import JSON
 public final class FieldSchema: Sendable {
   public let name: String
   public let type: FieldType
-  public let wire: Wire
+  public let wire: WireLocation
   /// The protobuf type, if `type` does not determine it.
   public let wireType: String?
   /// OpenAPI's `required`.
@@ -29,7 +29,7 @@ public final class FieldSchema: Sendable {
   public let allowed: [String]
 
   init(
-    name: String, type: FieldType, wire: Wire, wireType: String?, isRequired: Bool, isPointer: Bool,
+    name: String, type: FieldType, wire: WireLocation, wireType: String?, isRequired: Bool, isPointer: Bool,
     omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy,
     mergeKey: String?,
     defaultValue: JSONValue?, allowed: [String]
@@ -41,7 +41,7 @@ public final class FieldSchema: Sendable {
   }
 
   /// The location of the field in the protobuf message.
-  public enum Wire: Equatable, Sendable {
+  public enum WireLocation: Equatable, Sendable {
     case number(Int)
     /// A path of field numbers. All but the last are messages that JSON inlines.
     case nested([Int])

@@ -1,12 +1,12 @@
 import Base
 
 /// A Go time layout (time.Parse), used to produce the same error messages as Kubernetes.
-struct GoTime {
+struct GoTimeParser {
   let example: String
   private let layout: String
-  private let elements: [Element]
+  private let elements: [LayoutElement]
 
-  private enum Element {
+  private enum LayoutElement {
     /// A number within a range, with its element in Go's layout and its name in Go's errors.
     case number(String, digits: Int, ClosedRange<Int>, String)
     case literal(String)
@@ -15,7 +15,7 @@ struct GoTime {
     case zone
   }
 
-  private static let date: [Element] = [
+  private static let date: [LayoutElement] = [
     .number("2006", digits: 4, 0...9999, "year"), .literal("-"),
     .number("01", digits: 2, 1...12, "month"), .literal("-"),
     .number("02", digits: 2, 1...31, "day"), .literal("T"),
@@ -25,31 +25,31 @@ struct GoTime {
   ]
 
   /// The layout of meta/v1 Time, which also accepts a fraction.
-  static let seconds = GoTime(
+  static let seconds = GoTimeParser(
     example: "2006-01-02T15:04:05Z", layout: "2006-01-02T15:04:05Z07:00",
     elements: date + [.fraction(digits: 0), .zone])
 
   /// meta/v1 MicroTime
-  static let micro = GoTime(
+  static let micro = GoTimeParser(
     example: "2006-01-02T15:04:05.000000Z", layout: "2006-01-02T15:04:05.000000Z07:00",
     elements: date + [.fraction(digits: 6), .zone])
 
   /// Returns Go's parse error, or nil if the text is a valid time.
-  func error(in text: String) -> String? {
+  func parseError(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
     var parts: [String: Int] = [:]
-    func failure(_ element: String) -> String {
+    func cannotParseMessage(_ element: String) -> String {
       "parsing time \"\(text)\" as \"\(layout)\": "
         + "cannot parse \"\(String(decoding: rest, as: UTF8.self))\" as \"\(element)\""
     }
     for element in elements {
       switch element {
       case .literal(let literal):
-        guard rest.starts(with: literal.utf8) else { return failure(literal) }
+        guard rest.starts(with: literal.utf8) else { return cannotParseMessage(literal) }
         rest = rest.dropFirst(literal.utf8.count)
       case .number(let name, let digits, let range, let unit):
-        guard let number = Self.number(rest.prefix(digits), digits: digits) else {
-          return failure(name)
+        guard let number = Self.parseNumber(rest.prefix(digits), digits: digits) else {
+          return cannotParseMessage(name)
         }
         guard range.contains(number) else {
           return "parsing time \"\(text)\": \(unit) out of range"
@@ -57,10 +57,10 @@ struct GoTime {
         parts[unit] = number
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
-        guard let left = Self.afterFraction(rest, digits: digits) else { return failure(".000000") }
+        guard let left = Self.skippingFraction(rest, digits: digits) else { return cannotParseMessage(".000000") }
         rest = left
       case .zone:
-        guard let left = Self.afterZone(rest) else { return failure("Z07:00") }
+        guard let left = Self.skippingZone(rest) else { return cannotParseMessage("Z07:00") }
         rest = left
       }
     }
@@ -76,14 +76,14 @@ struct GoTime {
     return nil
   }
 
-  private static func number(_ bytes: ArraySlice<UInt8>, digits: Int) -> Int? {
+  private static func parseNumber(_ bytes: ArraySlice<UInt8>, digits: Int) -> Int? {
     guard bytes.count == digits, bytes.allSatisfy(\.isDigit) else { return nil }
     return bytes.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
   }
 
   /// Returns the text after the fraction, or nil if the required digits are missing. If `digits` is
   /// 0, any number of digits is accepted.
-  private static func afterFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>? {
+  private static func skippingFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>? {
     guard rest.first == UInt8(ascii: ".") || rest.first == UInt8(ascii: ",") else {
       return digits == 0 ? rest : nil
     }
@@ -93,13 +93,13 @@ struct GoTime {
     return afterPoint.dropFirst(count)
   }
 
-  private static func afterZone(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+  private static func skippingZone(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
     guard let sign = rest.first else { return nil }
     if sign == UInt8(ascii: "Z") { return rest.dropFirst() }
     let zone = Array(rest.prefix(6))
     guard sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-"), zone.count == 6,
-      zone[3] == UInt8(ascii: ":"), let hours = number(zone[1...2], digits: 2),
-      let minutes = number(zone[4...5], digits: 2), hours <= 24, minutes < 60
+      zone[3] == UInt8(ascii: ":"), let hours = parseNumber(zone[1...2], digits: 2),
+      let minutes = parseNumber(zone[4...5], digits: 2), hours <= 24, minutes < 60
     else { return nil }
     return rest.dropFirst(6)
   }
@@ -122,7 +122,7 @@ enum GoBase64 {
     let bytes = Array(text.utf8)
     var digits = 0
     for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
-      guard isDigit(byte) else {
+      guard isBase64Digit(byte) else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -145,7 +145,7 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  private static func isDigit(_ byte: UInt8) -> Bool {
+  private static func isBase64Digit(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),
       UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "+"), UInt8(ascii: "/"):

@@ -10,7 +10,7 @@ public struct Schema: Sendable {
   private let kinds: [String: Int]
 
   /// The built-in types, parsed at the first use.
-  public static let kubernetes = Schema(SchemaReader.types(of: KubernetesText.types))
+  public static let kubernetes = Schema(SchemaReader.parseTypes(of: EmbeddedSchemaFiles.types))
 
   /// Duplicate type names are a programmer error.
   private init(_ types: [TypeSchema]) {
@@ -58,7 +58,7 @@ public final class TypeSchema: Sendable {
   /// The kinds of this type, such as `apps/v1/Deployment`, or `*/DeleteOptions` for a kind in every
   /// group. Empty for most types.
   public let kinds: [String]
-  public let form: Form
+  public let form: JSONForm
   /// Whether server-side apply treats the type as atomic (`x-kubernetes-map-type: atomic`).
   public let isAtomic: Bool
   /// Whether the type appears in the API's OpenAPI documents.
@@ -67,15 +67,15 @@ public final class TypeSchema: Sendable {
   /// The fields, sorted by the bytes of their names. Empty unless the form is `.fields`.
   public let fields: [FieldSchema]
   /// Messages whose fields JSON inlines.
-  public let embedded: [Embedded]
+  public let embedded: [EmbeddedMessage]
   public let unions: [Union]
   /// The position of the type in the schema's text.
   private let number: UInt16
   private let fieldNames: [String]
 
   init(
-    name: String, number: UInt16, kinds: [String], form: Form, isAtomic: Bool, isPublished: Bool,
-    hasProtobuf: Bool, fields: [FieldSchema], embedded: [Embedded], unions: [Union]
+    name: String, number: UInt16, kinds: [String], form: JSONForm, isAtomic: Bool, isPublished: Bool,
+    hasProtobuf: Bool, fields: [FieldSchema], embedded: [EmbeddedMessage], unions: [Union]
   ) {
     (self.name, self.number, self.kinds, self.form) = (name, number, kinds, form)
     (self.isAtomic, self.isPublished, self.hasProtobuf) = (isAtomic, isPublished, hasProtobuf)
@@ -84,16 +84,16 @@ public final class TypeSchema: Sendable {
   }
 
   /// A check of an object against its type. Objects that share a subtree share its result.
-  enum Check: UInt16 {
+  enum CheckKind: UInt16 {
     case decodable = 1
     case valid, withoutEmptyFields, withAlwaysWrittenFields
   }
 
   /// Returns the number for `JSONObject.hasPassed`.
-  func number(of check: Check) -> UInt16 { number * 4 + check.rawValue }
+  func cacheKey(of check: CheckKind) -> UInt16 { number * 4 + check.rawValue }
 
   /// How JSON writes a value of the type.
-  public enum Form: String, Hashable, Sendable {
+  public enum JSONForm: String, Hashable, Sendable {
     case fields
     /// A string such as `500m`, or a number.
     case quantity
@@ -114,7 +114,7 @@ public final class TypeSchema: Sendable {
   }
 
   /// A nested message whose fields JSON inlines.
-  public struct Embedded: Equatable, Sendable {
+  public struct EmbeddedMessage: Equatable, Sendable {
     public let number: Int
     public let type: String
   }
@@ -135,7 +135,7 @@ public final class TypeSchema: Sendable {
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
   /// Returns a field's index in `fields`. For so few names, this is faster than hashing.
-  func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasBytes(of: name) } }
+  func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasSameBytes(of: name) } }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {

@@ -3,16 +3,16 @@ public import JSON
 
 /// Validates a value against its schema type. It accepts any input and reports mismatches; it never
 /// traps.
-public struct SchemaCheck {
+public struct SchemaValidator {
   private let schema: Schema
   private let requiresFields: Bool
   /// Whether only decoding errors are reported.
   private let onlyDecodes: Bool
   private let problemsMax: Int
   private var problems: [SchemaProblem] = []
-  private var path: [Part] = []
+  private var path: [PathPart] = []
 
-  private enum Part {
+  private enum PathPart {
     case field(String)
     case index(Int)
     case key(String)
@@ -31,7 +31,7 @@ public struct SchemaCheck {
     in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes,
     requiresFields: Bool = true, problemsMax: Int = 32
   ) -> [SchemaProblem] {
-    var check = SchemaCheck(
+    var check = SchemaValidator(
       schema: schema, requiresFields: requiresFields, problemsMax: problemsMax)
     check.check(object, type)
     return check.problems
@@ -39,10 +39,10 @@ public struct SchemaCheck {
 
   /// Returns the first value that cannot be decoded, because it has the wrong type or format.
   /// Unknown fields, missing fields and strings that only validation rejects are not reported.
-  public static func firstUndecodable(
+  public static func firstDecodingProblem(
     in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
   ) -> SchemaProblem? {
-    var check = SchemaCheck(
+    var check = SchemaValidator(
       schema: schema, requiresFields: false, onlyDecodes: true, problemsMax: 1)
     check.check(object, type)
     return check.problems.first
@@ -60,7 +60,7 @@ public struct SchemaCheck {
 
   private mutating func check(_ object: JSONObject, _ type: TypeSchema) {
     guard !requiresFields else { return checkMembers(of: object, type) }
-    let number = type.number(of: onlyDecodes ? .decodable : .valid)
+    let number = type.cacheKey(of: onlyDecodes ? .decodable : .valid)
     if object.hasPassed(check: number) { return }
     checkMembers(of: object, type)
     if problems.isEmpty { object.recordPassing(check: number) }
@@ -80,7 +80,7 @@ public struct SchemaCheck {
     guard requiresFields else { return }
     for field in type.fields where field.isRequired && object[field.name]?.isNull ?? true {
       path.append(.field(field.name))
-      report(.missing(expected: expectation(field.type)))
+      report(.missing(expected: expectedTypeDescription(field.type)))
       path.removeLast()
     }
   }
@@ -90,7 +90,7 @@ public struct SchemaCheck {
     switch (type, value) {
     case (.any, _), (.boolean, .bool): return
     case (.double, .number(let number)) where number.double != nil: return
-    case (.string, .string(let text)): checkAllowed(text, location.field)
+    case (.string, .string(let text)): checkAllowedValue(text, location.field)
     case (.bytes, .string(let text)): checkBase64(text)
     case (.int32, .number(let number))
     where number.int64.map { Int32(exactly: $0) != nil } ?? false,
@@ -115,7 +115,7 @@ public struct SchemaCheck {
       }
     case (.string, _), (.bytes, _), (.int32, _), (.int64, _), (.double, _), (.boolean, _),
       (.list, _), (.map, _):
-      reportType(value, type, location)
+      reportTypeMismatch(value, type, location)
     }
   }
 
@@ -126,12 +126,12 @@ public struct SchemaCheck {
     case (.any, _), (.anyObject, .object), (.schemaOrBoolean, .bool): return
     case (.quantity, _): checkQuantity(value)
     case (.intOrString, _): checkIntOrString(value)
-    case (.time, .string(let text)): checkTime(text, GoTime.seconds)
-    case (.microTime, .string(let text)): checkTime(text, GoTime.micro)
+    case (.time, .string(let text)): checkTime(text, GoTimeParser.seconds)
+    case (.microTime, .string(let text)): checkTime(text, GoTimeParser.micro)
     case (.duration, .string): return
     case (.time, _), (.microTime, _), (.duration, _):
       reportMalformed(
-        value, expectation(.object(type.name)),
+        value, expectedTypeDescription(.object(type.name)),
         "json: cannot unmarshal \(value.goKind) into Go value of type string")
     case (.schemaOrSchemas, .array(let elements)), (.schemaOrStrings, .array(let elements)):
       let inner: FieldType =
@@ -146,7 +146,7 @@ public struct SchemaCheck {
       if let properties = schema.type(Self.schemaProperties) { check(object, properties) }
     case (.fields, _), (.anyObject, _), (.schemaOrSchemas, _), (.schemaOrBoolean, _),
       (.schemaOrStrings, _):
-      reportType(value, .object(type.name), location)
+      reportTypeMismatch(value, .object(type.name), location)
     }
   }
 
@@ -154,9 +154,9 @@ public struct SchemaCheck {
 
   // MARK: - Strings
 
-  private mutating func checkAllowed(_ text: String, _ field: FieldSchema) {
+  private mutating func checkAllowedValue(_ text: String, _ field: FieldSchema) {
     guard !onlyDecodes, !field.allowed.isEmpty, !text.isEmpty,
-      !field.allowed.contains(where: { $0.hasBytes(of: text) })
+      !field.allowed.contains(where: { $0.hasSameBytes(of: text) })
     else { return }
     report(.unsupported(found: text, allowed: field.allowed))
   }
@@ -165,7 +165,7 @@ public struct SchemaCheck {
     guard let offset = GoBase64.invalidByteOffset(in: text) else { return }
     report(
       .malformed(
-        expected: expectation(.bytes), found: "\"\(text)\"",
+        expected: expectedTypeDescription(.bytes), found: "\"\(text)\"",
         text: "illegal base64 data at input byte \(offset)"))
   }
 
@@ -187,8 +187,8 @@ public struct SchemaCheck {
       "json: cannot unmarshal \(value.goFound) into Go value of type int32")
   }
 
-  private mutating func checkTime(_ text: String, _ layout: GoTime) {
-    guard let error = layout.error(in: text) else { return }
+  private mutating func checkTime(_ text: String, _ layout: GoTimeParser) {
+    guard let error = layout.parseError(in: text) else { return }
     report(
       .malformed(
         expected: "a timestamp such as \(layout.example)", found: "\"\(text)\"", text: error))
@@ -200,7 +200,7 @@ public struct SchemaCheck {
     report(.malformed(expected: expected, found: value.goFound, text: text))
   }
 
-  private mutating func reportType(_ value: JSONValue, _ type: FieldType, _ location: FieldLocation)
+  private mutating func reportTypeMismatch(_ value: JSONValue, _ type: FieldType, _ location: FieldLocation)
   {
     let isNumeric = type == .int32 || type == .int64
     let goPath = path.compactMap { part in
@@ -208,7 +208,7 @@ public struct SchemaCheck {
     }
     report(
       .wrongType(
-        expected: expectation(type), found: isNumeric ? value.goFound : value.goKind,
+        expected: expectedTypeDescription(type), found: isNumeric ? value.goFound : value.goKind,
         field: ([location.type.shortName] + goPath).joined(separator: "."), goType: goType(type)))
   }
 
@@ -229,7 +229,7 @@ public struct SchemaCheck {
     }
   }
 
-  private func expectation(_ type: FieldType) -> String {
+  private func expectedTypeDescription(_ type: FieldType) -> String {
     switch type {
     case .string: "a string"
     case .bytes: "a base64 string"
@@ -244,7 +244,7 @@ public struct SchemaCheck {
       switch schema.type(name)?.form {
       case .quantity: "a quantity such as 500m or 64Mi"
       case .intOrString: "a 32-bit integer or a string"
-      case .time, .microTime: "a timestamp such as \(GoTime.seconds.example)"
+      case .time, .microTime: "a timestamp such as \(GoTimeParser.seconds.example)"
       case .duration: "a duration such as 1m30s"
       case .any: "any value"
       case .schemaOrSchemas: "an object or a list of objects"
@@ -274,7 +274,7 @@ public struct SchemaCheck {
 
 // MARK: - Pruning
 
-extension SchemaCheck {
+extension SchemaValidator {
   /// Returns the object without unknown fields. Values of the wrong type are kept.
   public static func pruned(
     _ object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes

@@ -5,13 +5,13 @@ public struct SchemaDescriptions: Sendable {
   private let schema: Schema
 
   /// The descriptions of the built-in types, parsed at the first use.
-  public static let kubernetes = SchemaDescriptions(KubernetesText.descriptions, of: .kubernetes)
+  public static let kubernetes = SchemaDescriptions(EmbeddedSchemaFiles.descriptions, of: .kubernetes)
 
   /// `schema/descriptions.txt` describes the format.
   init(_ text: ArraySlice<UInt8>, of schema: Schema) {
     var sentences: [String: String] = [:]
     var owner = ""
-    for line in SchemaReader.lines(text) {
+    for line in SchemaReader.nonCommentLines(text) {
       let isField = line.first == UInt8(ascii: " ")
       let parts = line.split(separator: UInt8(ascii: " "), maxSplits: 1)
       let name = String(decoding: parts[0], as: UTF8.self)
@@ -23,9 +23,9 @@ public struct SchemaDescriptions: Sendable {
     self.schema = schema
   }
 
-  public func type(_ name: String) -> String? { sentences[name] }
+  public func typeDescription(_ name: String) -> String? { sentences[name] }
 
-  public func field(_ name: String, of type: String) -> String? {
+  public func fieldDescription(_ name: String, of type: String) -> String? {
     if let description = sentences["\(type) \(name)"] { return description }
     let isKind = schema.type(type).map { !$0.kinds.isEmpty } ?? false
     return isKind || sentences[type] != nil ? sentences["* \(name)"] : nil

@@ -7,7 +7,7 @@ extension TypeSchema {
   /// Returns the object as Go would decode and re-encode it: without nulls, with bytes in Base64
   /// without line breaks, with times in UTC and, except for MicroTime, in whole seconds, and with
   /// canonical quantities.
-  public func decoded(
+  public func roundTripped(
     _ object: JSONObject, dropsNullEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
     canonicalized(
@@ -17,7 +17,7 @@ extension TypeSchema {
   /// Does the same as `decoded`, but leaves nulls as they are.
   public func canonicalized(_ object: JSONObject, schema: Schema = .kubernetes) -> JSONObject {
     guard object.mayBeNonCanonical(under: "") else { return object }
-    return LeafRule(schema: schema, canonicalForm: Self.canonicalForm).applied(to: object, self)
+    return LeafRewriter(schema: schema, canonicalForm: Self.canonicalForm).applied(to: object, self)
       ?? object
   }
 
@@ -42,7 +42,7 @@ extension TypeSchema {
   public func withPlainQuantities(
     _ object: JSONObject, schema: Schema = .kubernetes
   ) -> JSONObject {
-    let rule = LeafRule(schema: schema) { leaf, text in
+    let rule = LeafRewriter(schema: schema) { leaf, text in
       leaf == .quantity ? Quantity(text)?.plainText : nil
     }
     return rule.applied(to: object, self) ?? object
@@ -59,7 +59,7 @@ enum SchemaLeaf {
 
 /// Rewrites the leaf values of an object, guided by its type. The methods return nil if nothing
 /// changes, to avoid copies.
-private struct LeafRule {
+private struct LeafRewriter {
   let schema: Schema
   /// Returns the new text of a leaf, or nil to leave it unchanged.
   let canonicalForm: (SchemaLeaf, String) -> String?
@@ -78,14 +78,14 @@ private struct LeafRule {
 
   private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue? {
     switch (type, value) {
-    case (.bytes, .string(let text)): return leaf(.bytes, text)
+    case (.bytes, .string(let text)): return rewrittenLeaf(.bytes, text)
     case (.object(let name), _):
       guard let type = schema.type(name) else { return nil }
       switch (type.form, value) {
       case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
-      case (.time, .string(let text)): return leaf(.time, text)
-      case (.microTime, .string(let text)): return leaf(.microTime, text)
-      case (.quantity, .string(let text)): return leaf(.quantity, text)
+      case (.time, .string(let text)): return rewrittenLeaf(.time, text)
+      case (.microTime, .string(let text)): return rewrittenLeaf(.microTime, text)
+      case (.quantity, .string(let text)): return rewrittenLeaf(.quantity, text)
       case (.quantity, .number):
         return Quantity(json: value).flatMap { canonicalForm(.quantity, $0.description) }.map(
           JSONValue.string)
@@ -111,8 +111,8 @@ private struct LeafRule {
     }
   }
 
-  private func leaf(_ leaf: SchemaLeaf, _ text: String) -> JSONValue? {
-    guard let other = canonicalForm(leaf, text), !other.hasBytes(of: text) else { return nil }
+  private func rewrittenLeaf(_ leaf: SchemaLeaf, _ text: String) -> JSONValue? {
+    guard let other = canonicalForm(leaf, text), !other.hasSameBytes(of: text) else { return nil }
     return .string(other)
   }
 }
@@ -140,7 +140,7 @@ extension JSONValue {
 
   fileprivate func mayBeNonCanonical(named name: String, under parent: String) -> Bool {
     func mayBeQuantity() -> Bool {
-      Self.quantityFields.contains { $0.hasBytes(of: name) || $0.hasBytes(of: parent) }
+      Self.quantityFields.contains { $0.hasSameBytes(of: name) || $0.hasSameBytes(of: parent) }
     }
     switch self {
     case .null, .bool: return false
@@ -150,7 +150,7 @@ extension JSONValue {
       // A time that is longer than the canonical form in UTC with whole seconds.
       if bytes.count > 20, bytes.dropFirst(10).first == UInt8(ascii: "T") { return true }
       if bytes.first ?? .max <= UInt8(ascii: "9"), mayBeQuantity(),
-        Quantity(text).map({ !$0.description.hasBytes(of: text) }) == true
+        Quantity(text).map({ !$0.description.hasSameBytes(of: text) }) == true
       {
         return true
       }

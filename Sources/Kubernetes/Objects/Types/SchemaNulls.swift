@@ -13,11 +13,11 @@ extension TypeSchema {
     _ object: JSONObject, dropsEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
     guard JSONValue.object(object).containsNull else { return object }
-    return NullRule(schema: schema, dropsEntries: dropsEntries).applied(to: object, self)
+    return NullRemover(schema: schema, dropsEntries: dropsEntries).applied(to: object, self)
   }
 }
 
-private struct NullRule {
+private struct NullRemover {
   let schema: Schema
   let dropsEntries: Bool
 
@@ -36,13 +36,13 @@ private struct NullRule {
       guard let type = schema.membersType(of: name) else { return value }
       return .object(applied(to: object, type))
     case (.list(let element), .array(let elements)):
-      return .array(elements.map { entry($0, element) })
+      return .array(elements.map { entryWithoutNulls($0, element) })
     case (.map(let element), .object(let entries)):
       return .object(
         JSONObject(
           distinct: entries.members.compactMap { member in
             if dropsEntries, member.value.isNull { return nil }
-            return .init(name: member.name, value: entry(member.value, element))
+            return .init(name: member.name, value: entryWithoutNulls(member.value, element))
           }))
     case (.string, _), (.bytes, _), (.int32, _), (.int64, _), (.double, _), (.boolean, _),
       (.any, _), (.list, _), (.map, _), (.object, _):
@@ -50,11 +50,11 @@ private struct NullRule {
     }
   }
 
-  private func entry(_ value: JSONValue, _ type: FieldType) -> JSONValue {
-    value.isNull ? zero(of: type) : applied(to: value, type)
+  private func entryWithoutNulls(_ value: JSONValue, _ type: FieldType) -> JSONValue {
+    value.isNull ? zeroValue(of: type) : applied(to: value, type)
   }
 
-  private func zero(of type: FieldType) -> JSONValue {
+  private func zeroValue(of type: FieldType) -> JSONValue {
     switch type {
     case .string, .bytes: ""
     case .int32, .int64, .double: 0
@@ -92,7 +92,7 @@ extension Schema {
     switch type.form {
     case .fields: return type
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-      return self.type(SchemaCheck.schemaProperties)
+      return self.type(SchemaValidator.schemaProperties)
     case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: return nil
     }
   }

@@ -3,12 +3,12 @@ import JSON
 
 /// The files of the directory `schema`, which `EmbedPlugin` embeds. They are parsed at run time,
 /// because the same tables would take minutes to compile as expressions.
-enum KubernetesText {
-  static var resources: ArraySlice<UInt8> { file("resources.txt") }
-  static var types: ArraySlice<UInt8> { file("types.txt") }
-  static var descriptions: ArraySlice<UInt8> { file("descriptions.txt") }
+enum EmbeddedSchemaFiles {
+  static var resources: ArraySlice<UInt8> { fileContents("resources.txt") }
+  static var types: ArraySlice<UInt8> { fileContents("types.txt") }
+  static var descriptions: ArraySlice<UInt8> { fileContents("descriptions.txt") }
 
-  private static func file(_ name: String) -> ArraySlice<UInt8> {
+  private static func fileContents(_ name: String) -> ArraySlice<UInt8> {
     Array(embeddedFiles[name, default: ""].utf8)[...]
   }
 }
@@ -16,60 +16,60 @@ enum KubernetesText {
 /// A parser for the embedded schema, whose format `schema/types.txt` describes. Invalid text is a
 /// programmer error.
 enum SchemaReader {
-  static func lines(_ text: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+  static func nonCommentLines(_ text: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
     text.split(separator: UInt8(ascii: "\n")).filter { $0.first != UInt8(ascii: "#") }
   }
 
   /// The words of each line. The first word of an indented line is empty.
-  static func words(_ text: ArraySlice<UInt8>) -> some Sequence<[ArraySlice<UInt8>]> {
-    lines(text).lazy.map {
+  static func wordsByLine(_ text: ArraySlice<UInt8>) -> some Sequence<[ArraySlice<UInt8>]> {
+    nonCommentLines(text).lazy.map {
       $0.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
     }
   }
 
-  static func types(of text: ArraySlice<UInt8>) -> [TypeSchema] {
+  static func parseTypes(of text: ArraySlice<UInt8>) -> [TypeSchema] {
     var types: [TypeSchema] = []
     var head: [ArraySlice<UInt8>] = []
     var fields: [FieldSchema] = []
-    for words in words(text) {
+    for words in wordsByLine(text) {
       if words[0].isEmpty {
-        fields.append(field(words))
+        fields.append(parseField(words))
       } else {
-        if !head.isEmpty { types.append(type(head, fields, number: types.count)) }
+        if !head.isEmpty { types.append(parseType(head, fields, number: types.count)) }
         head = words
         fields = []
       }
     }
-    types.append(type(head, fields, number: types.count))
+    types.append(parseType(head, fields, number: types.count))
     return types
   }
 
-  private static func type(_ words: [ArraySlice<UInt8>], _ fields: [FieldSchema], number: Int)
+  private static func parseType(_ words: [ArraySlice<UInt8>], _ fields: [FieldSchema], number: Int)
     -> TypeSchema
   {
     var kinds: [String] = []
-    var form = TypeSchema.Form.fields
+    var form = TypeSchema.JSONForm.fields
     var isAtomic = false
     var isPublished = true
     var hasProtobuf = true
-    var embedded: [TypeSchema.Embedded] = []
+    var embedded: [TypeSchema.EmbeddedMessage] = []
     var unions: [TypeSchema.Union] = []
     for word in words.dropFirst() {
-      let (name, value) = option(word)
+      let (name, value) = parseOption(word)
       switch name {
       case "kind": kinds.append(value)
       case "atomic": isAtomic = true
       case "unpublished": isPublished = false
       case "noproto": hasProtobuf = false
       case "form":
-        guard let known = TypeSchema.Form(rawValue: value) else { fatal("form", word) }
+        guard let known = TypeSchema.JSONForm(rawValue: value) else { trapOnUnknownWord("form", word) }
         form = known
       case "embed":
         let parts = value.split(byte: ":")
-        guard parts.count == 2, let number = Int(parts[0]) else { fatal("embedding", word) }
-        embedded.append(TypeSchema.Embedded(number: number, type: String(parts[1])))
-      case "union": unions.append(union(value))
-      default: fatal("option", word)
+        guard parts.count == 2, let number = Int(parts[0]) else { trapOnUnknownWord("embedding", word) }
+        embedded.append(TypeSchema.EmbeddedMessage(number: number, type: String(parts[1])))
+      case "union": unions.append(parseUnion(value))
+      default: trapOnUnknownWord("option", word)
       }
     }
     return TypeSchema(
@@ -79,7 +79,7 @@ enum SchemaReader {
       embedded: embedded, unions: unions)
   }
 
-  private static func union(_ text: String) -> TypeSchema.Union {
+  private static func parseUnion(_ text: String) -> TypeSchema.Union {
     let parts = text.split(byte: ":")
     let members = parts[1].split(byte: ",").map { member in
       let pair = member.split(byte: ">")
@@ -88,33 +88,33 @@ enum SchemaReader {
     return TypeSchema.Union(discriminator: String(parts[0]), members: members)
   }
 
-  private static func field(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
+  private static func parseField(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
     var list: String?
     var options = FieldOptions()
     for (index, word) in words.enumerated().dropFirst(4) {
-      let (name, value) = option(word)
+      let (name, value) = parseOption(word)
       switch name {
       case "required": options.isRequired = true
       case "pointer": options.isPointer = true
       case "omitempty": options.omitsEmpty = true
       case "omitzero": options.omitsZero = true
       case "list": list = value
-      case "keys": options.keys = commaSeparated(value)
-      case "patch": options.patch = strategy(value)
+      case "keys": options.keys = splitAtCommas(value)
+      case "patch": options.patch = parsePatchStrategy(value)
       case "mergekey": options.mergeKey = value
       case "struct": options.isAtomic = value == "atomic"
       case "wire": options.wireType = value
-      case "default": options.defaultValue = json(value)
+      case "default": options.defaultValue = parseJSON(value)
       case "enum":
         // This is always the last option, because its values may contain spaces.
         let rest = words[index...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
           .split(byte: "|", omittingEmptySubsequences: false).map(String.init)
-        return options.field(words, list: list)
-      default: fatal("option", word)
+        return options.makeFieldSchema(words, list: list)
+      default: trapOnUnknownWord("option", word)
       }
     }
-    return options.field(words, list: list)
+    return options.makeFieldSchema(words, list: list)
   }
 
   private struct FieldOptions {
@@ -130,9 +130,9 @@ enum SchemaReader {
     var defaultValue: JSONValue?
     var allowed: [String] = []
 
-    func field(_ words: [ArraySlice<UInt8>], list: String?) -> FieldSchema {
+    func makeFieldSchema(_ words: [ArraySlice<UInt8>], list: String?) -> FieldSchema {
       FieldSchema(
-        name: string(words[1]), type: valueType(words[2]), wire: wire(string(words[3])),
+        name: string(words[1]), type: parseFieldType(words[2]), wire: parseWireLocation(string(words[3])),
         wireType: wireType, isRequired: isRequired, isPointer: isPointer, omitsEmpty: omitsEmpty,
         omitsZero: omitsZero,
         list: list.map(listKind), isAtomic: isAtomic, patch: patch, mergeKey: mergeKey,
@@ -149,7 +149,7 @@ enum SchemaReader {
     }
   }
 
-  private static func wire(_ text: String) -> FieldSchema.Wire {
+  private static func parseWireLocation(_ text: String) -> FieldSchema.WireLocation {
     if text == "envelope" { return .envelope }
     if text == "-" { return .none }
     let numbers = text.split(byte: ".").map { part in
@@ -159,9 +159,9 @@ enum SchemaReader {
     return numbers.count == 1 ? .number(numbers[0]) : .nested(numbers)
   }
 
-  private static func valueType(_ text: ArraySlice<UInt8>) -> FieldType {
-    if text.starts(with: "[]".utf8) { return .list(valueType(text.dropFirst(2))) }
-    if text.starts(with: "map[]".utf8) { return .map(valueType(text.dropFirst(5))) }
+  private static func parseFieldType(_ text: ArraySlice<UInt8>) -> FieldType {
+    if text.starts(with: "[]".utf8) { return .list(parseFieldType(text.dropFirst(2))) }
+    if text.starts(with: "map[]".utf8) { return .map(parseFieldType(text.dropFirst(5))) }
     let name = string(text)
     switch name {
     case "string": return .string
@@ -175,9 +175,9 @@ enum SchemaReader {
     }
   }
 
-  private static func strategy(_ text: String) -> FieldSchema.PatchStrategy {
+  private static func parsePatchStrategy(_ text: String) -> FieldSchema.PatchStrategy {
     var strategy = FieldSchema.PatchStrategy()
-    for name in commaSeparated(text) {
+    for name in splitAtCommas(text) {
       switch name {
       case "merge": strategy.merges = true
       case "retainKeys": strategy.retainsKeys = true
@@ -188,7 +188,7 @@ enum SchemaReader {
     return strategy
   }
 
-  private static func json(_ text: String) -> JSONValue {
+  private static func parseJSON(_ text: String) -> JSONValue {
     switch text {
     case "\"\"": return ""
     case "{}": return [:]
@@ -204,18 +204,18 @@ enum SchemaReader {
   // MARK: - Words
 
   /// Parses `name=value`, or a name without a value.
-  static func option(_ word: ArraySlice<UInt8>) -> (name: String, value: String) {
+  static func parseOption(_ word: ArraySlice<UInt8>) -> (name: String, value: String) {
     guard let separator = word.firstIndex(of: UInt8(ascii: "=")) else { return (string(word), "") }
     return (string(word[..<separator]), string(word[(separator + 1)...]))
   }
 
-  static func commaSeparated(_ text: String) -> [String] { text.split(byte: ",").map(String.init) }
+  static func splitAtCommas(_ text: String) -> [String] { text.split(byte: ",").map(String.init) }
 
   static func string(_ bytes: ArraySlice<UInt8>) -> String {
     String(decoding: bytes, as: UTF8.self)
   }
 
-  static func fatal(_ what: String, _ word: ArraySlice<UInt8>) -> Never {
+  static func trapOnUnknownWord(_ what: String, _ word: ArraySlice<UInt8>) -> Never {
     preconditionFailure("schema: unknown \(what) in \(string(word))")
   }
 }

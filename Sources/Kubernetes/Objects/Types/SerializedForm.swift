@@ -4,15 +4,15 @@ extension JSONObject {
   /// Returns the object as Kubernetes serializes it: without the empty fields that it omits, and
   /// with those that it always writes. Semantically equal objects are equal in this form.
   public func inSerializedForm(of kind: Kind) -> JSONObject {
-    var object = EmptyFields.removed(from: self, of: kind)
-    AlwaysSerializedFields.kubernetes.complete(&object, of: kind)
+    var object = EmptyFieldRemover.removingEmptyFields(from: self, of: kind)
+    AlwaysSerializedFields.kubernetes.addMissingFields(&object, of: kind)
     return object
   }
 
   /// Returns the object with the named members in serialized form. The others must already be in
   /// that form.
   public func inSerializedForm(of kind: Kind, changed names: Set<String>) -> JSONObject {
-    let serialized = only(names).inSerializedForm(of: kind)
+    let serialized = keepingMembers(names).inSerializedForm(of: kind)
     var object = self
     for name in names { object[name] = serialized[name] }
     return object
@@ -25,10 +25,10 @@ extension JSONObject {
       members.filter { other[$0.name] != $0.value }.map(\.name)
       + other.members.map(\.name).filter { self[$0] == nil }
     return names.isEmpty
-      || only(names).inSerializedForm(of: kind) == other.only(names).inSerializedForm(of: kind)
+      || keepingMembers(names).inSerializedForm(of: kind) == other.keepingMembers(names).inSerializedForm(of: kind)
   }
 
-  private func only(_ names: some Sequence<String>) -> JSONObject {
+  private func keepingMembers(_ names: some Sequence<String>) -> JSONObject {
     JSONObject(distinct: members.filter { names.contains($0.name) })
   }
 }

@@ -4,7 +4,7 @@ import JSON
 /// Converts HorizontalPodAutoscalers between versions. autoscaling/v1 has only the CPU utilization
 /// metric, and stores the other autoscaling/v2 fields in annotations
 /// (apis/autoscaling/v1/conversion.go).
-enum AutoscalerVersions {
+enum AutoscalerVersionConverter {
   private static let metricsAnnotation = "autoscaling.alpha.kubernetes.io/metrics"
   private static let behaviorAnnotation = "autoscaling.alpha.kubernetes.io/behavior"
   private static let conditionsAnnotation = "autoscaling.alpha.kubernetes.io/conditions"
@@ -48,11 +48,11 @@ enum AutoscalerVersions {
       }
       result["status"] = .object(status)
     }
-    if !additions.isEmpty { annotate(&result, additions) }
+    if !additions.isEmpty { addAnnotations(&result, additions) }
     return result
   }
 
-  private static func annotate(_ object: inout JSONObject, _ additions: [(String, JSONValue)]) {
+  private static func addAnnotations(_ object: inout JSONObject, _ additions: [(String, JSONValue)]) {
     var meta = object["metadata"]?.object ?? JSONObject()
     var annotations = meta["annotations"]?.object ?? JSONObject()
     for (name, value) in additions { annotations[name] = .string(value.text()) }
@@ -69,33 +69,33 @@ enum AutoscalerVersions {
   }
 
   private static func metricToV1(_ metric: JSONValue) -> JSONValue {
-    guard let (field, source) = source(of: metric) else { return metric }
+    guard let (field, source) = metricSource(of: metric) else { return metric }
     let target = source["target"]
     var flat = JSONObject()
-    func put(_ name: String, _ value: JSONValue?) {
+    func setIfPresent(_ name: String, _ value: JSONValue?) {
       if let value, !value.isNull { flat[name] = value }
     }
     switch field {
     case "resource", "containerResource":
-      put("name", source["name"])
-      put("targetAverageUtilization", target?["averageUtilization"])
-      put("targetAverageValue", target?["averageValue"])
-      put("container", source["container"])
+      setIfPresent("name", source["name"])
+      setIfPresent("targetAverageUtilization", target?["averageUtilization"])
+      setIfPresent("targetAverageValue", target?["averageValue"])
+      setIfPresent("container", source["container"])
     case "pods":
-      put("metricName", source["metric"]?["name"])
-      put("selector", source["metric"]?["selector"])
-      put("targetAverageValue", target?["averageValue"])
+      setIfPresent("metricName", source["metric"]?["name"])
+      setIfPresent("selector", source["metric"]?["selector"])
+      setIfPresent("targetAverageValue", target?["averageValue"])
     case "object":
-      put("target", source["describedObject"])
-      put("metricName", source["metric"]?["name"])
-      put("targetValue", target?["value"] ?? "0")
-      put("selector", source["metric"]?["selector"])
-      put("averageValue", target?["averageValue"])
+      setIfPresent("target", source["describedObject"])
+      setIfPresent("metricName", source["metric"]?["name"])
+      setIfPresent("targetValue", target?["value"] ?? "0")
+      setIfPresent("selector", source["metric"]?["selector"])
+      setIfPresent("averageValue", target?["averageValue"])
     case "external":
-      put("metricName", source["metric"]?["name"])
-      put("metricSelector", source["metric"]?["selector"])
-      put("targetValue", target?["value"])
-      put("targetAverageValue", target?["averageValue"])
+      setIfPresent("metricName", source["metric"]?["name"])
+      setIfPresent("metricSelector", source["metric"]?["selector"])
+      setIfPresent("targetValue", target?["value"])
+      setIfPresent("targetAverageValue", target?["averageValue"])
     default: return metric
     }
     return .object(
@@ -106,7 +106,7 @@ enum AutoscalerVersions {
 
   private static let sources = ["resource", "containerResource", "pods", "object", "external"]
 
-  private static func source(of metric: JSONValue) -> (String, JSONObject)? {
+  private static func metricSource(of metric: JSONValue) -> (String, JSONObject)? {
     for field in sources {
       if let source = metric[field]?.object { return (field, source) }
     }
@@ -175,9 +175,9 @@ enum AutoscalerVersions {
   }
 
   private static func metricToV2(_ metric: JSONValue) -> JSONValue {
-    guard let (field, flat) = source(of: metric) else { return metric }
+    guard let (field, flat) = metricSource(of: metric) else { return metric }
     var source = JSONObject()
-    func metricNamed(_ selector: String) -> JSONValue {
+    func metricIdentifier(_ selector: String) -> JSONValue {
       var named = JSONObject([.init(name: "name", value: flat["metricName"] ?? "")])
       if let selector = flat[selector], !selector.isNull { named["selector"] = selector }
       return .object(named)
@@ -186,21 +186,21 @@ enum AutoscalerVersions {
     case "resource", "containerResource":
       source["name"] = flat["name"] ?? ""
       source["container"] = flat["container"]
-      source["target"] = target(
+      source["target"] = metricTarget(
         ("Utilization", "averageUtilization", flat["targetAverageUtilization"]),
         ("AverageValue", "averageValue", flat["targetAverageValue"]))
     case "pods":
-      source["metric"] = metricNamed("selector")
-      source["target"] = target(("AverageValue", "averageValue", flat["targetAverageValue"]))
+      source["metric"] = metricIdentifier("selector")
+      source["target"] = metricTarget(("AverageValue", "averageValue", flat["targetAverageValue"]))
     case "object":
       source["describedObject"] = flat["target"] ?? [:]
-      source["metric"] = metricNamed("selector")
-      source["target"] = target(
+      source["metric"] = metricIdentifier("selector")
+      source["target"] = metricTarget(
         ("AverageValue", "averageValue", flat["averageValue"]),
         ("Value", "value", flat["targetValue"]))
     case "external":
-      source["metric"] = metricNamed("metricSelector")
-      source["target"] = target(
+      source["metric"] = metricIdentifier("metricSelector")
+      source["target"] = metricTarget(
         ("Value", "value", flat["targetValue"]),
         ("AverageValue", "averageValue", flat["targetAverageValue"]))
     default: return metric
@@ -213,7 +213,7 @@ enum AutoscalerVersions {
   }
 
   /// Returns a metric target from the first choice that has a value.
-  private static func target(_ choices: (String, String, JSONValue?)...) -> JSONValue {
+  private static func metricTarget(_ choices: (String, String, JSONValue?)...) -> JSONValue {
     for (type, name, value) in choices {
       if let value, !value.isNull {
         return .object(

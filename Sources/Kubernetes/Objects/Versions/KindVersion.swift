@@ -5,15 +5,15 @@ public import JSON
 ///
 /// Values that do not match the other version's type are left unchanged, for schema validation to
 /// report.
-public enum KindVersion {
+public enum KindVersionConverter {
   /// Returns the object in the version that a client requested. `version` must be a version of the
   /// object's kind.
-  public static func served(_ object: JSONObject, as version: Kind) -> JSONObject {
+  public static func convertForServing(_ object: JSONObject, as version: Kind) -> JSONObject {
     convert(object, to: version)
   }
 
   /// Converts a client's object to the storage version.
-  public static func stored(_ object: JSONObject, of kind: Kind) -> JSONObject {
+  public static func convertForStorage(_ object: JSONObject, of kind: Kind) -> JSONObject {
     convert(object, to: kind)
   }
 
@@ -22,10 +22,10 @@ public enum KindVersion {
     guard currentVersion != kind.apiVersion else { return object }
     var converted = object
     switch (currentVersion, kind.apiVersion) {
-    case ("v1", "events.k8s.io/v1"): converted = EventVersions.toEvents(object)
-    case ("events.k8s.io/v1", "v1"): converted = EventVersions.toCore(object)
-    case ("autoscaling/v2", "autoscaling/v1"): converted = AutoscalerVersions.toV1(object)
-    case ("autoscaling/v1", "autoscaling/v2"): converted = AutoscalerVersions.toV2(object)
+    case ("v1", "events.k8s.io/v1"): converted = EventVersionConverter.toEventsV1(object)
+    case ("events.k8s.io/v1", "v1"): converted = EventVersionConverter.toCoreV1(object)
+    case ("autoscaling/v2", "autoscaling/v1"): converted = AutoscalerVersionConverter.toV1(object)
+    case ("autoscaling/v1", "autoscaling/v2"): converted = AutoscalerVersionConverter.toV2(object)
     default: break
     }
     converted["apiVersion"] = .string(kind.apiVersion)
@@ -35,22 +35,22 @@ public enum KindVersion {
 }
 
 /// core/v1 and events.k8s.io/v1 name the same fields differently.
-private enum EventVersions {
+private enum EventVersionConverter {
   private static let names: [(core: String, events: String)] = [
     ("involvedObject", "regarding"), ("message", "note"), ("source", "deprecatedSource"),
     ("firstTimestamp", "deprecatedFirstTimestamp"), ("lastTimestamp", "deprecatedLastTimestamp"),
     ("count", "deprecatedCount"), ("reportingComponent", "reportingController"),
   ]
 
-  static func toEvents(_ event: JSONObject) -> JSONObject {
-    renamed(event) { name in names.first { $0.core == name }?.events }
+  static func toEventsV1(_ event: JSONObject) -> JSONObject {
+    renamingFields(event) { name in names.first { $0.core == name }?.events }
   }
 
-  static func toCore(_ event: JSONObject) -> JSONObject {
-    renamed(event) { name in names.first { $0.events == name }?.core }
+  static func toCoreV1(_ event: JSONObject) -> JSONObject {
+    renamingFields(event) { name in names.first { $0.events == name }?.core }
   }
 
-  private static func renamed(
+  private static func renamingFields(
     _ event: JSONObject, _ newName: (String) -> String?
   ) -> JSONObject {
     var result = JSONObject()

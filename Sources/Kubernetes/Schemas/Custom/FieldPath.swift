@@ -33,7 +33,7 @@ struct FieldPath {
   }
 
   /// Returns the text of this path followed by `rest`, which may be empty.
-  func text(_ rest: String) -> String { Self.joined(text, rest) }
+  func textAppending(_ rest: String) -> String { Self.joined(text, rest) }
 
   static func joined(_ first: String, _ second: String) -> String {
     first.isEmpty || second.isEmpty ? first + second : "\(first).\(second)"
@@ -56,10 +56,10 @@ struct FieldErrorCollector {
     _ detail: String = ""
   ) {
     guard errors.count < Self.errorsMax else { return }
-    errors.append(FieldError(path: path.text(field), type: type, value: value(), detail: detail))
+    errors.append(FieldError(path: path.textAppending(field), type: type, value: value(), detail: detail))
   }
 
-  mutating func within(_ parts: FieldPath.Part..., body: (inout FieldErrorCollector) -> Void) {
+  mutating func withPath(_ parts: FieldPath.Part..., body: (inout FieldErrorCollector) -> Void) {
     for part in parts { path.push(part) }
     body(&self)
     for _ in parts { path.pop() }

@@ -38,7 +38,7 @@ public struct JSONPath: Sendable {
 
   /// Returns the first value that the path selects, or nil if it selects none within `budget`
   /// steps. Repeated `..` would otherwise take exponential time.
-  public func first(in value: JSONValue, budget: inout Int) -> JSONValue? {
+  public func firstMatch(in value: JSONValue, budget: inout Int) -> JSONValue? {
     var pending = [(value: value, step: 0)]
     while budget > 0, let (value, step) = pending.popLast() {
       guard step < steps.count else { return value }
@@ -85,7 +85,7 @@ public struct JSONPath: Sendable {
   {
     switch operand {
     case .literal(let value): value
-    case .path(let path): path.first(in: item, budget: &budget)
+    case .path(let path): path.firstMatch(in: item, budget: &budget)
     }
   }
 

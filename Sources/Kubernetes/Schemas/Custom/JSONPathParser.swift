@@ -11,20 +11,20 @@ struct JSONPathParser {
 
   mutating func parse() -> JSONPath? {
     _ = consume("$")
-    let path = path()
+    let path = parsePath()
     skipWhitespace()
     return rest.isEmpty ? path : nil
   }
 
-  private mutating func path() -> JSONPath? {
+  private mutating func parsePath() -> JSONPath? {
     var steps: [JSONPath.Step] = []
     while true {
       if consume("[") {
-        guard let step = brackets() else { return nil }
+        guard let step = parseBrackets() else { return nil }
         steps.append(step)
       } else if consume(".") {
         if consume(".") { steps.append(.descendants) }
-        let name = name()
+        let name = parseName()
         if !name.isEmpty { steps.append(name == "*" ? .children : .field(name)) }
       } else {
         return JSONPath(steps: steps)
@@ -32,7 +32,7 @@ struct JSONPathParser {
     }
   }
 
-  private mutating func name() -> String {
+  private mutating func parseName() -> String {
     let terminators = depth > 0 ? " .,[]{}()<>=!" : " .,[]{}"
     var name = ""
     while let character = rest.first, !terminators.contains(character) {
@@ -42,45 +42,45 @@ struct JSONPathParser {
     return name
   }
 
-  private mutating func brackets() -> JSONPath.Step? {
-    if consume("?(") { return filter() }
+  private mutating func parseBrackets() -> JSONPath.Step? {
+    if consume("?(") { return parseFilter() }
     var steps: [JSONPath.Step] = []
     repeat {
       skipWhitespace()
-      guard let step = selector() else { return nil }
+      guard let step = parseSelector() else { return nil }
       steps.append(step)
       skipWhitespace()
     } while consume(",")
     return consume("]") ? .union(steps) : nil
   }
 
-  private mutating func selector() -> JSONPath.Step? {
+  private mutating func parseSelector() -> JSONPath.Step? {
     if consume("*") { return .children }
-    if rest.first == "'" || rest.first == "\"" { return quoted().map(JSONPath.Step.field) }
-    let start = integer()
+    if rest.first == "'" || rest.first == "\"" { return parseQuotedString().map(JSONPath.Step.field) }
+    let start = parseInteger()
     guard consume(":") else { return start.map(JSONPath.Step.index) }
-    let end = integer()
-    let stride = consume(":") ? integer() ?? 1 : 1
+    let end = parseInteger()
+    let stride = consume(":") ? parseInteger() ?? 1 : 1
     return stride > 0 ? .slice(start: start, end: end, stride: stride) : nil
   }
 
-  private mutating func filter() -> JSONPath.Step? {
+  private mutating func parseFilter() -> JSONPath.Step? {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthMax, let left = operand() else { return nil }
+    guard depth <= Self.depthMax, let left = parseOperand() else { return nil }
     guard let comparison = JSONPath.Comparison.allCases.first(where: { consume($0.rawValue) })
     else {
       return consume(")]") ? .filter(left, nil) : nil
     }
-    guard let right = operand(), consume(")]") else { return nil }
+    guard let right = parseOperand(), consume(")]") else { return nil }
     return .filter(left, (comparison, right))
   }
 
-  private mutating func operand() -> JSONPath.Operand? {
+  private mutating func parseOperand() -> JSONPath.Operand? {
     skipWhitespace()
     defer { skipWhitespace() }
-    if consume("@") || rest.first == "." { return path().map(JSONPath.Operand.path) }
-    if rest.first == "'" || rest.first == "\"" { return quoted().map { .literal(.string($0)) } }
+    if consume("@") || rest.first == "." { return parsePath().map(JSONPath.Operand.path) }
+    if rest.first == "'" || rest.first == "\"" { return parseQuotedString().map { .literal(.string($0)) } }
     if consume("true") { return .literal(true) }
     if consume("false") { return .literal(false) }
     let digits = rest.prefix { $0.isNumber || "+-.".contains($0) }
@@ -89,7 +89,7 @@ struct JSONPathParser {
     return number.map { .literal(.number($0)) }
   }
 
-  private mutating func quoted() -> String? {
+  private mutating func parseQuotedString() -> String? {
     let quote = rest.popFirst()
     var text = ""
     while let character = rest.popFirst() {
@@ -100,7 +100,7 @@ struct JSONPathParser {
   }
 
   /// An index has 32 bits, so that sums with it cannot overflow.
-  private mutating func integer() -> Int? {
+  private mutating func parseInteger() -> Int? {
     let digits = rest.prefix { $0.isNumber || $0 == "-" }
     guard let number = Int32(digits) else { return nil }
     rest = rest[digits.endIndex...]

@@ -29,7 +29,7 @@ final class SchemaNode: Sendable {
   let constraints: ValueConstraints?
   let features: Features
   /// The rules of this node, which are compiled on first use.
-  let rules: Deferred<[ValidationRule]>?
+  let rules: LazilyComputed<[ValidationRule]>?
 
   /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
   struct Properties {
@@ -66,18 +66,18 @@ final class SchemaNode: Sendable {
     properties = Properties(
       nodes: Dictionary(fields.map { (ExactString($0.name), $0.node) }) { first, _ in first })
     defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
-    required = source.strings("required")
+    required = source.stringArrayMember("required")
     entries = source["additionalProperties"]?.object.map { SchemaNode($0) }
     allowsEntries = source["additionalProperties"]?.bool
     items = source["items"]?.object.map { SchemaNode($0) }
     listKind =
       switch source["x-kubernetes-list-type"]?.string {
       case "set": .set
-      case "map": .map(keys: source.strings("x-kubernetes-list-map-keys"))
+      case "map": .map(keys: source.stringArrayMember("x-kubernetes-list-map-keys"))
       default: .atomic
       }
     constraints = ValueConstraints(source)
-    let hasRules = !source.list("x-kubernetes-validations").isEmpty
+    let hasRules = !source.arrayMember("x-kubernetes-validations").isEmpty
     var features: Features = [
       defaultValue == nil ? [] : .defaults, hasRules ? .rules : [],
       listKind == .atomic ? [] : .uniqueItems, isEmbedded ? .embeddedResources : [],
@@ -86,7 +86,7 @@ final class SchemaNode: Sendable {
       features.formUnion(child.features)
     }
     self.features = features
-    rules = hasRules ? Deferred { ValidationRule.all(of: source, isRoot: isRoot) } : nil
+    rules = hasRules ? LazilyComputed { ValidationRule.compileRules(of: source, isRoot: isRoot) } : nil
   }
 
   /// Whether the value is a resource, which has `apiVersion`, `kind` and `metadata` regardless of
@@ -96,7 +96,7 @@ final class SchemaNode: Sendable {
   static let resourceFields = ["apiVersion", "kind", "metadata"]
 
   /// Returns the schema of an object's member, and its path component.
-  func member(_ name: String) -> (node: SchemaNode, part: FieldPath.Part)? {
+  func memberSchema(_ name: String) -> (node: SchemaNode, part: FieldPath.Part)? {
     properties[name].map { ($0, .field(name)) } ?? entries.map { ($0, .key(name)) }
   }
 
@@ -108,7 +108,7 @@ final class SchemaNode: Sendable {
     guard features.contains(requiredFeatures) else { return }
     body(value, self, &findings)
     for field in value.object?.members ?? [] {
-      guard let (node, part) = member(field.name) else { continue }
+      guard let (node, part) = memberSchema(field.name) else { continue }
       findings.path.push(part)
       node.visit(field.value, having: requiredFeatures, &findings, body)
       findings.path.pop()
@@ -127,7 +127,7 @@ final class ValueConstraints: Sendable {
   let length: Count, items: Count, members: Count
   let minimum: Bound?, maximum: Bound?
   let multipleOf: JSONNumber?
-  let pattern: (text: String, compiled: Deferred<Result<Pattern, PatternError>>)?
+  let pattern: (text: String, compiled: LazilyComputed<Result<Pattern, PatternError>>)?
   let format: (name: String, checked: StringFormat)?
   let choices: (written: [JSONValue], normalized: Set<JSONValue>)?
   let allOf: [SchemaNode], anyOf: [SchemaNode], oneOf: [SchemaNode]
@@ -146,8 +146,8 @@ final class ValueConstraints: Sendable {
     func number(_ keyword: String) -> JSONNumber? {
       if case .number(let number)? = source[keyword] { number } else { nil }
     }
-    func branches(_ keyword: String) -> [SchemaNode] {
-      source.list(keyword).map { SchemaNode($0.object ?? JSONObject()) }
+    func branchSchemas(_ keyword: String) -> [SchemaNode] {
+      source.arrayMember(keyword).map { SchemaNode($0.object ?? JSONObject()) }
     }
     length = (source["minLength"]?.int64, source["maxLength"]?.int64)
     items = (source["minItems"]?.int64, source["maxItems"]?.int64)
@@ -156,24 +156,24 @@ final class ValueConstraints: Sendable {
     maximum = number("maximum").map { ($0, source["exclusiveMaximum"] == true) }
     multipleOf = number("multipleOf")
     pattern = source["pattern"]?.string.map { text in
-      (text, Deferred { Result { () throws(PatternError) in try Pattern(text) } })
+      (text, LazilyComputed { Result { () throws(PatternError) in try Pattern(text) } })
     }
     format = source["format"]?.string.flatMap { name in
       StringFormat(name: name).map { (name, $0) }
     }
-    let enumValues = source.list("enum")
+    let enumValues = source.arrayMember("enum")
     choices = enumValues.isEmpty ? nil : (enumValues, Set(enumValues.map(\.withNormalizedInteger)))
-    (allOf, anyOf, oneOf) = (branches("allOf"), branches("anyOf"), branches("oneOf"))
+    (allOf, anyOf, oneOf) = (branchSchemas("allOf"), branchSchemas("anyOf"), branchSchemas("oneOf"))
     not = source["not"]?.object.map { SchemaNode($0) }
   }
 }
 
 extension JSONObject {
-  func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+  func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
-  func strings(_ name: String) -> [String] { list(name).compactMap(\.string) }
+  func stringArrayMember(_ name: String) -> [String] { arrayMember(name).compactMap(\.string) }
 
-  func text(_ name: String) -> String { self[name]?.string ?? "" }
+  func stringMember(_ name: String) -> String { self[name]?.string ?? "" }
 }
 
 extension JSONNumber {

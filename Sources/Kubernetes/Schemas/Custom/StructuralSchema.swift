@@ -5,21 +5,21 @@ public import Objects
 /// The schema of one version of a custom kind. It prunes, defaults and checks the kind's objects as
 /// Kubernetes' apiextensions-apiserver does.
 public final class StructuralSchema: Sendable {
-  private let tree: Deferred<SchemaNode>
+  private let tree: LazilyComputed<SchemaNode>
 
   /// Accepts any object, because older releases stored definitions without validation. The schema
   /// is parsed on first use, so a definition without objects costs nothing here.
   public init(_ openAPIV3Schema: JSONObject) {
-    tree = Deferred { SchemaNode(openAPIV3Schema, isRoot: true) }
+    tree = LazilyComputed { SchemaNode(openAPIV3Schema, isRoot: true) }
   }
 
   /// Removes unknown fields, and nulls that are not nullable, from a complete object. Metadata is
   /// pruned by the schema of ObjectMeta. The unknown fields are returned as sorted paths, such as
   /// `spec.l[0].zz`.
-  public func pruned(_ object: JSONObject) throws(UndecodableMetadata) -> (
+  public func pruned(_ object: JSONObject) throws(UndecodableMetadataError) -> (
     object: JSONObject, unknownFields: [String]
   ) {
-    var pruning = Pruning()
+    var pruning = UnknownFieldPruner()
     let pruned = try pruning.prune(.object(object), tree.value)?.object
     return (pruned ?? object, pruning.unknownFields.sorted())
   }
@@ -40,7 +40,7 @@ public final class StructuralSchema: Sendable {
   /// Validates values, list types, embedded resources and rules. An update may leave an invalid
   /// value unchanged; a rule that such a value violates produces a warning. The root's metadata is
   /// checked only as far as the schema specifies it. `statusOnly` is for the status subresource.
-  public func check(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
+  public func validate(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
     errors: [FieldError], warnings: [String]
   ) {
     guard withDefaults(object) != nil else {
@@ -50,23 +50,23 @@ public final class StructuralSchema: Sendable {
     let root = tree.value
     let (value, old) = (JSONValue.object(object), old.map(JSONValue.object))
     var errors: [FieldError] = []
-    var values = ValueCheck()
+    var values = ValueValidator()
     if !statusOnly {
       errors = values.errors(in: value, replacing: old, root)
-      errors += EmbeddedResources.errors(in: value, root)
+      errors += EmbeddedResourceValidator.errors(in: value, root)
     } else if let status = object["status"], let node = root.properties["status"] {
       errors = values.errors(in: status, replacing: old?["status"], node, at: "status")
     }
-    let duplicates = ListItemIdentity.duplicates(in: value, root)
-    if !duplicates.isEmpty, old.map({ ListItemIdentity.duplicates(in: $0, root).isEmpty }) ?? true {
+    let duplicates = ListItemIdentity.duplicateErrors(in: value, root)
+    if !duplicates.isEmpty, old.map({ ListItemIdentity.duplicateErrors(in: $0, root).isEmpty }) ?? true {
       errors += duplicates
     }
     guard root.features.contains(.rules) else { return (errors, []) }
     guard !errors.contains(where: { Self.blockingTypes.contains($0.type) }) else {
       return (errors + [Self.rulesSkipped], [])
     }
-    var rules = RuleCheck()
-    rules.check(value, replacing: old, root)
+    var rules = RuleEvaluator()
+    rules.evaluateRules(value, replacing: old, root)
     return (errors + rules.errors, rules.warnings)
   }
 
@@ -82,7 +82,7 @@ public final class StructuralSchema: Sendable {
 }
 
 /// The metadata of an object, or of an embedded resource, has the wrong type.
-public struct UndecodableMetadata: Error {
+public struct UndecodableMetadataError: Error {
   /// Kubernetes prints this after "cannot be handled as a Kind: ".
   public let text: String
 }

@@ -8,7 +8,7 @@ public import Objects
 /// A definition is parsed on first use, so that a large number of them does not slow startup.
 public struct APITypes: Sendable {
   /// The custom resources by definition name, which is `<plural>.<group>`.
-  private var resources: [String: Deferred<CustomResource>] = [:]
+  private var resources: [String: LazilyComputed<CustomResource>] = [:]
   /// The names of each group's definitions.
   private var names: [String: Set<String>] = [:]
   private var derivedValues = DerivedValueCache()
@@ -20,7 +20,7 @@ public struct APITypes: Sendable {
   /// Adds or updates a definition, or removes it if `object` is nil. A definition whose group has
   /// no dot is ignored: an older release stored such definitions, and no key can refer to their
   /// objects.
-  public mutating func update(_ name: String, _ object: StoredObject?) {
+  public mutating func updateDefinition(_ name: String, _ object: StoredObject?) {
     guard let group = Self.group(ofDefinition: name) else { return }
     derivedValues = DerivedValueCache()
     guard let object else {
@@ -29,7 +29,7 @@ public struct APITypes: Sendable {
       if names[group]?.isEmpty == true { names[group] = nil }
       return
     }
-    resources[name] = Deferred { CustomResource(object) }
+    resources[name] = LazilyComputed { CustomResource(object) }
     names[group, default: []].insert(name)
   }
 
@@ -72,7 +72,7 @@ public struct APITypes: Sendable {
 
   /// All served resources, built-in ones first.
   public var table: ResourceTable {
-    derived { types in
+    cachedDerivedValue { types in
       let custom = types.customGroups.flatMap { types.definitions(in: $0).flatMap(\.served) }
       return ResourceTable(ResourceTable.kubernetes.resources + custom)
     }
@@ -80,7 +80,7 @@ public struct APITypes: Sendable {
 
   /// The storage version of the kind of each established definition.
   public var customKinds: [Kind] {
-    derived { types in
+    cachedDerivedValue { types in
       types.customGroups.flatMap { types.definitions(in: $0).compactMap(\.storageKind) }
     }
   }
@@ -88,7 +88,7 @@ public struct APITypes: Sendable {
   /// Returns the stored kind that an owner reference or a scale target specifies. For a custom
   /// kind, any version of the group matches, because references outlive versions.
   public func storedKind(apiVersion: String, name: String) -> Kind? {
-    if let kind = Kind.stored(apiVersion: apiVersion, name: name) { return kind }
+    if let kind = Kind.storedKind(apiVersion: apiVersion, name: name) { return kind }
     let group = String(apiVersion.prefix { $0 != "/" })
     return definitions(in: group).lazy.compactMap(\.storageKind).first { $0.name == name }
   }
@@ -96,7 +96,7 @@ public struct APITypes: Sendable {
   /// Returns a cached value that is derived from these types, such as the discovery documents. One
   /// value is cached for each type, and recomputed after a definition changes. The value must not
   /// retain these types, which would create a reference cycle.
-  public func derived<Value: Sendable>(_ make: (APITypes) -> Value) -> Value {
+  public func cachedDerivedValue<Value: Sendable>(_ make: (APITypes) -> Value) -> Value {
     derivedValues.value { make(self) }
   }
 }
@@ -104,7 +104,7 @@ public struct APITypes: Sendable {
 extension APITypes {
   /// Returns a custom object from a view with the kind of its own version. Any other object, and
   /// one whose definition was deleted, is returned unchanged.
-  public func typed(_ object: StoredObject) -> StoredObject {
+  public func withVersionedKind(_ object: StoredObject) -> StoredObject {
     guard let kind = object.objectKey?.kind, kind.isCustom, kind.custom == nil,
       let versionKind = self[kind]?.kind(of: object.json),
       versionKind.isNamespaced == kind.isNamespaced

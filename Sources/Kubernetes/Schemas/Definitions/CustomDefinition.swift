@@ -4,19 +4,19 @@ public import Objects
 
 /// A parsed CustomResourceDefinition. Its schemas are parsed on first use. A field of the wrong
 /// type is treated as missing.
-public final class CustomDefinition: Sendable {
+public final class ParsedResourceDefinition: Sendable {
   public let object: StoredObject
   public let group: String
   public let plural: String
   public let isNamespaced: Bool
   /// The names that the spec requests.
-  public let requested: DefinedNames
+  public let requested: CustomResourceNames
   /// The accepted names from the status, under which the kind is served.
-  public let accepted: DefinedNames
+  public let accepted: CustomResourceNames
   public let isEstablished: Bool
   /// The versions in discovery order, the preferred one first.
-  public let versions: [DefinedVersion]
-  public let storage: DefinedVersion?
+  public let versions: [DefinitionVersion]
+  public let storage: DefinitionVersion?
   /// `spec.conversion.webhook`. Without a webhook, versions differ only in their `apiVersion`.
   public let webhook: JSONObject?
 
@@ -32,10 +32,10 @@ public final class CustomDefinition: Sendable {
     group = APITypes.group(ofDefinition: name) ?? ""
     plural = String(name.prefix { $0 != "." })
     isNamespaced = spec?["scope"] != "Cluster"
-    requested = DefinedNames(spec?["names"])
-    accepted = DefinedNames(status?["acceptedNames"])
+    requested = CustomResourceNames(spec?["names"])
+    accepted = CustomResourceNames(status?["acceptedNames"])
     versions = (spec?["versions"]?.array ?? []).enumerated()
-      .map { DefinedVersion($1, at: $0, of: object) }
+      .map { DefinitionVersion($1, at: $0, of: object) }
       .sorted { VersionOrder.isBefore($0.name, $1.name) }
     storage = versions.first(where: \.isStored)
     let hasEstablishedCondition = (status?["conditions"]?.array ?? []).contains {
@@ -48,20 +48,20 @@ public final class CustomDefinition: Sendable {
 }
 
 /// The names of a custom kind (apiextensions CustomResourceDefinitionNames).
-public struct DefinedNames: Equatable, Sendable {
+public struct CustomResourceNames: Equatable, Sendable {
   public var plural = ""
   public var kind = ""
   public var listKind = ""
   public var aliases = Resource.Aliases()
 
   public init(_ json: JSONValue?) {
-    func strings(_ name: String) -> [String] { (json?[name]?.array ?? []).compactMap(\.string) }
+    func stringArrayMember(_ name: String) -> [String] { (json?[name]?.array ?? []).compactMap(\.string) }
     plural = json?["plural"]?.string ?? ""
     kind = json?["kind"]?.string ?? ""
     listKind = json?["listKind"]?.string ?? ""
     aliases.singular = json?["singular"]?.string ?? ""
-    aliases.shortNames = strings("shortNames")
-    aliases.categories = strings("categories")
+    aliases.shortNames = stringArrayMember("shortNames")
+    aliases.categories = stringArrayMember("categories")
   }
 
   public var json: JSONValue {

@@ -3,7 +3,7 @@ public import Objects
 
 /// The kinds and resources that one CustomResourceDefinition defines.
 public final class CustomResource: Sendable {
-  public let definition: CustomDefinition
+  public let definition: ParsedResourceDefinition
   /// The kind of each version, served or not. Empty until the definition is established.
   public let kinds: [Kind]
   /// The served versions in discovery order, the preferred one first.
@@ -14,17 +14,17 @@ public final class CustomResource: Sendable {
   public let derivedValues = DerivedValueCache()
 
   init(_ object: StoredObject) {
-    let definition = CustomDefinition(object)
+    let definition = ParsedResourceDefinition(object)
     self.definition = definition
     let versions = definition.isEstablished ? definition.versions : []
     kinds = versions.map { version in
       Kind(
         customGroup: definition.group, version: version.name, name: definition.accepted.kind,
         plural: definition.plural, isNamespaced: definition.isNamespaced,
-        definition: CustomVersion(version, of: definition))
+        definition: CustomKindVersion(version, of: definition))
     }
     storageKind = kinds.first { $0.version == definition.storage?.name }
-    let hash = storageKind.map(StorageVersionHash.text) ?? ""
+    let hash = storageKind.map(StorageVersionHash.hash) ?? ""
     served = zip(kinds, versions).filter(\.1.isServed).map { kind, version in
       Resource(
         custom: kind, definition.accepted.aliases, storageVersionHash: hash,
@@ -33,7 +33,7 @@ public final class CustomResource: Sendable {
   }
 
   private static func subresources(
-    of version: DefinedVersion, _ kind: Kind
+    of version: DefinitionVersion, _ kind: Kind
   ) -> [Resource.Subresource] {
     let verbs = ["get", "patch", "update"]
     var subresources: [Resource.Subresource] = []

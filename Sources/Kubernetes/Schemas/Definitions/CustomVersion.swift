@@ -10,12 +10,12 @@ public import Objects
 ///
 /// A conversion sets `apiVersion`, unless the definition has a webhook. Only an API server can call
 /// the webhook, and it does so before it calls these methods.
-public final class CustomVersion: KindDefinition {
-  public let version: DefinedVersion
-  public let definition: CustomDefinition
+public final class CustomKindVersion: KindDefinition {
+  public let version: DefinitionVersion
+  public let definition: ParsedResourceDefinition
   public let apiVersion: String
 
-  init(_ version: DefinedVersion, of definition: CustomDefinition) {
+  init(_ version: DefinitionVersion, of definition: ParsedResourceDefinition) {
     self.version = version
     self.definition = definition
     apiVersion = "\(definition.group)/\(version.name)"
@@ -33,7 +33,7 @@ public final class CustomVersion: KindDefinition {
   }
 
   /// Returns a stored object with the defaults and the pruning of its own version.
-  public func read(_ stored: JSONObject) -> JSONObject {
+  public func normalizedFromStorage(_ stored: JSONObject) -> JSONObject {
     let name = stored["apiVersion"]?.string?.split(byte: "/").last ?? ""
     let storedVersion =
       definition.versions.first { $0.name == name } ?? definition.storage ?? version
@@ -41,8 +41,8 @@ public final class CustomVersion: KindDefinition {
   }
 
   /// Returns a stored object as it is served in this version.
-  public func served(_ stored: JSONObject) -> JSONObject {
-    let object = read(stored)
+  public func servedForm(_ stored: JSONObject) -> JSONObject {
+    let object = normalizedFromStorage(stored)
     return object["apiVersion"]?.string == apiVersion ? object : converted(object)
   }
 
@@ -55,7 +55,7 @@ public final class CustomVersion: KindDefinition {
 
   /// Returns an object of this version in its stored form. Members are sorted by name, as in
   /// Kubernetes' responses. If conversion requires the webhook, the object stays in this version.
-  public func stored(_ object: JSONObject) -> JSONObject {
+  public func storedForm(_ object: JSONObject) -> JSONObject {
     var object = object
     if let storage = definition.storage, storage !== version, definition.webhook == nil {
       object["apiVersion"] = .string(storageAPIVersion)
@@ -82,7 +82,7 @@ public final class CustomVersion: KindDefinition {
 
 extension Kind {
   /// The custom version, or nil for a built-in kind and for the kind of a key.
-  public var custom: CustomVersion? { isCustom ? definition as? CustomVersion : nil }
+  public var custom: CustomKindVersion? { isCustom ? definition as? CustomKindVersion : nil }
 
   /// Whether the kind's objects have a status that is written separately.
   public var hasStatus: Bool {

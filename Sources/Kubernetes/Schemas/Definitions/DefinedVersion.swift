@@ -3,7 +3,7 @@ public import CEL
 import Objects
 
 /// One entry of a definition's `spec.versions`.
-public final class DefinedVersion: Sendable {
+public final class DefinitionVersion: Sendable {
   public let name: String
   public let isServed: Bool
   public let isStored: Bool
@@ -12,12 +12,12 @@ public final class DefinedVersion: Sendable {
   public let deprecationWarning: String?
   /// Whether the status is written only through its own subresource.
   public let hasStatus: Bool
-  public let scale: ScalePaths?
+  public let scale: ScaleSubresourcePaths?
   /// The fields that field selectors may use, such as `spec.color`.
   public let selectableFields: [String]
   public let columns: [JSONValue]
   private let readSchema: @Sendable () -> JSONObject
-  private let structural: Deferred<StructuralSchema>
+  private let structural: LazilyComputed<StructuralSchema>
   /// A cache for values that other modules derive from this version, such as its `MergeShapes`.
   public let derivedValues = DerivedValueCache()
 
@@ -28,7 +28,7 @@ public final class DefinedVersion: Sendable {
     isDeprecated = json["deprecated"]?.bool == true
     deprecationWarning = json["deprecationWarning"]?.string
     hasStatus = json["subresources"]?["status"]?.object != nil
-    scale = json["subresources"]?["scale"]?.object.map(ScalePaths.init)
+    scale = json["subresources"]?["scale"]?.object.map(ScaleSubresourcePaths.init)
     selectableFields = (json["selectableFields"]?.array ?? []).compactMap {
       $0["jsonPath"]?.string.map { String($0.dropFirst()) }
     }
@@ -38,7 +38,7 @@ public final class DefinedVersion: Sendable {
       return version?["schema"]?["openAPIV3Schema"]?.object ?? JSONObject()
     }
     readSchema = read
-    structural = Deferred { StructuralSchema(read()) }
+    structural = LazilyComputed { StructuralSchema(read()) }
   }
 
   /// `openAPIV3Schema`, parsed on each access from the definition's text, which may be a megabyte

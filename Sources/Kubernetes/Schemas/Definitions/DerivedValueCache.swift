@@ -8,9 +8,9 @@ public final class DerivedValueCache: Sendable {
   /// retain the owner of this cache, which would create a reference cycle.
   public func value<Value: Sendable>(_ make: () -> Value) -> Value {
     let key = ObjectIdentifier(Value.self)
-    if let cached = values.with({ $0[key] }) as? Value { return cached }
+    if let cached = values.withLock({ $0[key] }) as? Value { return cached }
     let computed = make()
-    values.with { $0[key] = computed }
+    values.withLock { $0[key] = computed }
     return computed
   }
 }

@@ -30,6 +30,6 @@ public struct MemberPath: Hashable, Sendable {
   ) {
     guard let first = names.first else { return }
     guard names.count > 1 else { return object[first] = value }
-    object.edit(first) { set(value, at: names.dropFirst(), in: &$0) }
+    object.editMember(first) { set(value, at: names.dropFirst(), in: &$0) }
   }
 }

@@ -2,7 +2,7 @@ public import JSON
 public import Objects
 
 /// The fields of a custom object that its scale subresource exposes.
-public struct ScalePaths: Sendable {
+public struct ScaleSubresourcePaths: Sendable {
   public let specReplicas: MemberPath
   public let statusReplicas: MemberPath
   public let selector: MemberPath?

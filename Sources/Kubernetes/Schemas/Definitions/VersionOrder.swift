@@ -3,7 +3,7 @@
 /// all others by name.
 public enum VersionOrder {
   public static func isBefore(_ left: String, _ right: String) -> Bool {
-    switch (rank(left), rank(right)) {
+    switch (sortKey(left), sortKey(right)) {
     case (let left?, let right?): left > right
     case (nil, nil): left < right
     case (let left, _): left != nil
@@ -11,7 +11,7 @@ public enum VersionOrder {
   }
 
   /// Returns the maturity, major and minor number, or nil for a name of another form.
-  private static func rank(_ name: String) -> (Int, Int, Int)? {
+  private static func sortKey(_ name: String) -> (Int, Int, Int)? {
     guard name.hasPrefix("v") else { return nil }
     let digits = name.dropFirst().prefix(while: \.isNumber)
     guard let major = Int(digits) else { return nil }

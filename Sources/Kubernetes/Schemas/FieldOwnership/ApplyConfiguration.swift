@@ -13,13 +13,13 @@ public enum ApplyConfiguration {
   public static func merge(_ configuration: JSONObject, into object: JSONObject, of kind: Kind)
     throws(AtomicFieldError) -> JSONObject
   {
-    let walker = FieldWalker(shapes: .of(kind))
+    let walker = FieldWalker(shapes: .forKind(kind))
     let shape = walker.shapes.shape(of: kind)
-    try check(.object(configuration), shape, at: "", walker)
+    try rejectAtomicFields(.object(configuration), shape, at: "", walker)
     return walker.merged(configuration, into: object, shape)
   }
 
-  private static func check(
+  private static func rejectAtomicFields(
     _ value: JSONValue, _ shape: MergeShape, at path: String, _ walker: FieldWalker
   )
     throws(AtomicFieldError)
@@ -28,11 +28,11 @@ public enum ApplyConfiguration {
     case (.members(let fields, let rest), .object(let object)):
       for member in object.members {
         let shape = fields?.shape(of: member.name) ?? rest
-        try check(member.value, shape, at: "\(path).\(member.name)", walker)
+        try rejectAtomicFields(member.value, shape, at: "\(path).\(member.name)", walker)
       }
     case (.elements(_, let element), .array(let values)):
       for (index, value) in values.enumerated() {
-        try check(value, element, at: "\(path)[\(index)]", walker)
+        try rejectAtomicFields(value, element, at: "\(path)[\(index)]", walker)
       }
     case (_, .object), (_, .array): if case .leaf = shape { throw AtomicFieldError(path: path) }
     case (_, .null), (_, .bool), (_, .number), (_, .string): break

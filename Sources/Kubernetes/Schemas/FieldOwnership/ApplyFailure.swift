@@ -50,8 +50,8 @@ extension ApplyFailure.Conflict {
 extension FieldManager {
   /// The manager as it appears in messages: `"kubectl" with subresource "scale" using apps/v1`.
   fileprivate var text: String {
-    var text = GoText.quoted(name)
-    if !subresource.isEmpty { text += " with subresource \(GoText.quoted(subresource))" }
+    var text = GoStringFormatting.quoted(name)
+    if !subresource.isEmpty { text += " with subresource \(GoStringFormatting.quoted(subresource))" }
     return operation == .update ? "\(text) using \(apiVersion)" : text
   }
 }

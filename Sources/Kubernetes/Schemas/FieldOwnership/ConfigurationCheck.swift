@@ -3,7 +3,7 @@ import JSON
 
 /// Validates an apply configuration against its type, with structured-merge-diff's messages (typed
 /// validation).
-struct ConfigurationCheck {
+struct ApplyConfigurationValidator {
   private let walker: FieldWalker
   private var path: [PathElement] = []
   private var problems: [String] = []
@@ -11,10 +11,10 @@ struct ConfigurationCheck {
 
   /// Returns the error message, or nil if the configuration is valid. Several errors are listed on
   /// separate lines.
-  static func problem(
+  static func validationError(
     in object: JSONObject, _ shape: MergeShape, _ walker: FieldWalker
   ) -> String? {
-    var check = ConfigurationCheck(walker: walker)
+    var check = ApplyConfigurationValidator(walker: walker)
     check.check(.object(object), shape)
     guard let first = check.problems.first else { return nil }
     guard check.problems.count > 1 else { return first }
@@ -31,7 +31,7 @@ struct ConfigurationCheck {
   private mutating func check(_ value: JSONValue, _ shape: MergeShape) {
     guard !value.isNull, problems.count < Self.problemsMax else { return }
     switch shape {
-    case .leaf(let leaf): check(value, leaf)
+    case .leaf(let leaf): checkLeaf(value, leaf)
     case .fields(let index): checkFields(value, walker.shapes[index])
     case .map(let element): checkMap(value, element)
     case .set: checkElements(value, keys: nil, .leaf(.scalar))
@@ -40,62 +40,62 @@ struct ConfigurationCheck {
     }
   }
 
-  private mutating func check(_ value: JSONValue, _ leaf: MergeShape.Leaf) {
+  private mutating func checkLeaf(_ value: JSONValue, _ leaf: MergeShape.Leaf) {
     switch leaf {
-    case .string: if value.string == nil { report("expected string, got \(value.goValue)") }
-    case .boolean: if value.bool == nil { report("expected boolean, got \(value.goValue)") }
+    case .string: if value.string == nil { reportProblem("expected string, got \(value.goValue)") }
+    case .boolean: if value.bool == nil { reportProblem("expected boolean, got \(value.goValue)") }
     case .number:
       if case .number = value { return }
-      report("expected numeric (int or float), got \(isCustom ? value.goType : value.goValue)")
+      reportProblem("expected numeric (int or float), got \(isCustom ? value.goType : value.goValue)")
     case .scalar:
       switch value {
-      case .object, .array: report("expected scalar, got \(value.goValue)")
+      case .object, .array: reportProblem("expected scalar, got \(value.goValue)")
       case .null, .bool, .number, .string: return
       }
     case .atomicObject(let index): checkFields(value, walker.shapes[index])
     case .atomicMap(let element): checkMap(value, element)
     case .atomicList(let element):
-      guard let elements = value.array else { return reportList(value) }
-      for (index, value) in elements.enumerated() { descend(.index(index), value, element) }
+      guard let elements = value.array else { return reportExpectedList(value) }
+      for (index, value) in elements.enumerated() { checkChild(.index(index), value, element) }
     }
   }
 
-  private mutating func checkFields(_ value: JSONValue, _ fields: MergeShapes.Fields) {
-    guard let object = value.object else { return reportMap(value) }
+  private mutating func checkFields(_ value: JSONValue, _ fields: MergeShapes.StructFields) {
+    guard let object = value.object else { return reportExpectedMap(value) }
     for member in object.members {
       if let shape = fields.shape(of: member.name) {
-        descend(.field(member.name), member.value, shape)
+        checkChild(.field(member.name), member.value, shape)
       } else if !fields.preservesUnknownFields {
         path.append(.field(member.name))
-        report("field not declared in schema")
+        reportProblem("field not declared in schema")
         path.removeLast()
       }
     }
   }
 
   private mutating func checkMap(_ value: JSONValue, _ element: MergeShape) {
-    guard let object = value.object else { return reportMap(value) }
-    for member in object.members { descend(.field(member.name), member.value, element) }
+    guard let object = value.object else { return reportExpectedMap(value) }
+    for member in object.members { checkChild(.field(member.name), member.value, element) }
   }
 
   private mutating func checkElements(
-    _ value: JSONValue, keys: [MergeShape.Key]?, _ shape: MergeShape
+    _ value: JSONValue, keys: [MergeShape.ListMapKey]?, _ shape: MergeShape
   ) {
-    guard let elements = value.array else { return reportList(value) }
+    guard let elements = value.array else { return reportExpectedList(value) }
     var seen: Set<PathElement> = []
     for (index, value) in elements.enumerated() {
-      guard let element = FieldWalker.path(of: value, keys: keys) else {
-        report("element \(index): \(Self.reason(value, keys))")
+      guard let element = FieldWalker.pathElement(of: value, keys: keys) else {
+        reportProblem("element \(index): \(Self.invalidElementMessage(value, keys))")
         continue
       }
       if !seen.insert(element).inserted {
-        report("duplicate entries for key \(element.pathText)")
+        reportProblem("duplicate entries for key \(element.pathText)")
       }
-      descend(element, value, shape)
+      checkChild(element, value, shape)
     }
   }
 
-  private static func reason(_ value: JSONValue, _ keys: [MergeShape.Key]?) -> String {
+  private static func invalidElementMessage(_ value: JSONValue, _ keys: [MergeShape.ListMapKey]?) -> String {
     let list = "associative list"
     guard let keys else {
       switch value {
@@ -111,11 +111,11 @@ struct ConfigurationCheck {
         : "\(list) with keys may not have non-map elements"
     }
     let missing = keys.first { object[$0.name] == nil && $0.defaultValue == nil }?.name ?? ""
-    return "\(list) with keys has an element that omits key field \(GoText.quoted(missing)) "
+    return "\(list) with keys has an element that omits key field \(GoStringFormatting.quoted(missing)) "
       + "(and doesn't have default value)"
   }
 
-  private mutating func descend(
+  private mutating func checkChild(
     _ element: PathElement, _ value: JSONValue, _ shape: MergeShape
   ) {
     path.append(element)
@@ -123,15 +123,15 @@ struct ConfigurationCheck {
     path.removeLast()
   }
 
-  private mutating func reportMap(_ value: JSONValue) {
-    report("expected map, got \(isCustom ? "&{\(value.string ?? value.text())}" : value.goValue)")
+  private mutating func reportExpectedMap(_ value: JSONValue) {
+    reportProblem("expected map, got \(isCustom ? "&{\(value.string ?? value.text())}" : value.goValue)")
   }
 
-  private mutating func reportList(_ value: JSONValue) {
-    report("expected list, got \(value.goValue)")
+  private mutating func reportExpectedList(_ value: JSONValue) {
+    reportProblem("expected list, got \(value.goValue)")
   }
 
-  private mutating func report(_ text: String) {
+  private mutating func reportProblem(_ text: String) {
     guard problems.count < Self.problemsMax else { return }
     problems.append(path.isEmpty ? text : "\(FieldSet.text(of: path)): \(text)")
   }
@@ -151,7 +151,7 @@ extension JSONValue {
   fileprivate var goValue: String {
     let inner =
       switch self {
-      case .string(let text): GoText.quoted(text)
+      case .string(let text): GoStringFormatting.quoted(text)
       case .null: "interface {}(nil)"
       case .bool, .number: text()
       case .array, .object: text()

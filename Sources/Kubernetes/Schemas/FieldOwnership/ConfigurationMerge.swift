@@ -34,16 +34,16 @@ extension FieldWalker {
   /// Merges two lists. Elements in both follow the order of the configuration. An element that is
   /// only in the live list stays before the shared element that followed it.
   private func merged(
-    _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.Key]?,
+    _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.ListMapKey]?,
     _ element: MergeShape
   ) -> [JSONValue] {
     var positions: [PathElement: Int] = [:]
     for (index, value) in applied.enumerated() {
-      if let path = Self.path(of: value, keys: keys) { positions[path] = index }
+      if let path = Self.pathElement(of: value, keys: keys) { positions[path] = index }
     }
     var liveMatches: [Int: JSONValue] = [:]
     for value in live {
-      guard let index = Self.path(of: value, keys: keys).flatMap({ positions[$0] }) else {
+      guard let index = Self.pathElement(of: value, keys: keys).flatMap({ positions[$0] }) else {
         continue
       }
       // Live elements with the same key are all replaced by the applied one.
@@ -61,7 +61,7 @@ extension FieldWalker {
     let shared = liveMatches.keys.sorted()
     var nextShared = shared[...]
     for value in live {
-      guard let index = Self.path(of: value, keys: keys).flatMap({ positions[$0] }) else {
+      guard let index = Self.pathElement(of: value, keys: keys).flatMap({ positions[$0] }) else {
         result.append(value)
         continue
       }
@@ -100,7 +100,7 @@ extension FieldWalker {
       return result.isEmpty ? nil : .object(JSONObject(result))
     case (.elements(let keys, let element), .array(let values)):
       let result = values.compactMap { value -> JSONValue? in
-        guard let path = Self.path(of: value, keys: keys), let node = removed[path] else {
+        guard let path = Self.pathElement(of: value, keys: keys), let node = removed[path] else {
           return value
         }
         return node.isMember ? nil : removing(node.children, from: value, element)
@@ -114,7 +114,7 @@ extension FieldWalker {
   /// Adds the struct fields that lead to a member: the owner of `spec.replicas` also holds `spec`,
   /// but the owner of a map entry does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
   func includingParentFields(_ set: FieldSet, _ shape: MergeShape) -> FieldSet {
-    let (fields, rest): (MergeShapes.Fields?, MergeShape) =
+    let (fields, rest): (MergeShapes.StructFields?, MergeShape) =
       switch shape {
       case .fields(let index): (shapes[index], .unknown)
       case .map(let element), .list(_, let element): (nil, element)

@@ -9,8 +9,8 @@ struct FieldComparison: Equatable {
   var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
 
   init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walker: FieldWalker) {
-    let difference = Comparer(walker: walker).members(
-      old, new, fields: walker.fieldsOf(shape), of: .unknown)
+    let difference = ValueComparer(walker: walker).compareMembers(
+      old, new, fields: walker.structFields(shape), of: .unknown)
     changed = difference.changed
     removed = difference.removed
   }
@@ -32,13 +32,13 @@ struct FieldComparison: Equatable {
 }
 
 extension FieldWalker {
-  fileprivate func fieldsOf(_ shape: MergeShape) -> MergeShapes.Fields? {
+  fileprivate func structFields(_ shape: MergeShape) -> MergeShapes.StructFields? {
     if case .fields(let index) = shape { shapes[index] } else { nil }
   }
 }
 
 /// Compares two values recursively.
-private struct Comparer {
+private struct ValueComparer {
   let walker: FieldWalker
 
   /// Whether a value itself differs, and which fields below it differ.
@@ -54,7 +54,7 @@ private struct Comparer {
   }
 
   /// Collects the differences of the parts of one value.
-  struct Parts {
+  struct DifferenceCollector {
     private var changed: [FieldSet.Node] = []
     private var removed: [FieldSet.Node] = []
 
@@ -72,10 +72,10 @@ private struct Comparer {
     }
   }
 
-  func members(
-    _ old: JSONObject, _ new: JSONObject, fields: MergeShapes.Fields?, of rest: MergeShape
+  func compareMembers(
+    _ old: JSONObject, _ new: JSONObject, fields: MergeShapes.StructFields?, of rest: MergeShape
   ) -> Difference {
-    var parts = Parts()
+    var parts = DifferenceCollector()
     for member in new.members {
       let before = old[member.name]
       guard before != member.value else { continue }
@@ -93,12 +93,12 @@ private struct Comparer {
     // Most of an object is unchanged, which an equality check detects without a traversal.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
-    if isEmpty { return leaf(old, new) }
-    guard let children = children(old, new, shape) else {
-      var difference = leaf(old, new)
+    if isEmpty { return compareLeaves(old, new) }
+    guard let children = commonChildShapes(old, new, shape) else {
+      var difference = compareLeaves(old, new)
       // A value without a schema can change between a map and a scalar, with all of its entries.
       if case .unknown = shape {
-        let entries = members(
+        let entries = compareMembers(
           old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: nil, of: .unknown)
         (difference.changed, difference.removed) = (entries.changed, entries.removed)
       }
@@ -107,17 +107,17 @@ private struct Comparer {
     var difference: Difference
     switch children {
     case .members(let fields, let rest):
-      difference = members(
+      difference = compareMembers(
         old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: fields, of: rest)
     case .elements(let keys, let element):
-      difference = elements(old?.array ?? [], new?.array ?? [], keys, element)
+      difference = compareElements(old?.array ?? [], new?.array ?? [], keys, element)
     }
     difference.isChanged = old == nil
     difference.isRemoved = new == nil
     return difference
   }
 
-  private func leaf(_ old: JSONValue?, _ new: JSONValue?) -> Difference {
+  private func compareLeaves(_ old: JSONValue?, _ new: JSONValue?) -> Difference {
     switch (old, new) {
     case (nil, nil): .none
     case (nil, _): .change
@@ -128,7 +128,7 @@ private struct Comparer {
 
   /// Returns how to descend into both values, or nil if they are compared atomically. A null
   /// matches any form.
-  private func children(
+  private func commonChildShapes(
     _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape
   ) -> FieldWalker.ChildShapes? {
     switch (nonNull(old), nonNull(new)) {
@@ -145,12 +145,12 @@ private struct Comparer {
     value?.isNull ?? true ? Optional.none : value
   }
 
-  private func elements(
-    _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.Key]?, _ element: MergeShape
+  private func compareElements(
+    _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.ListMapKey]?, _ element: MergeShape
   ) -> Difference {
     var before = walker.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
     var after = walker.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
-    var parts = Parts()
+    var parts = DifferenceCollector()
     while var path = (before.first ?? after.first)?.path {
       if let other = after.first?.path { path = min(path, other) }
       let (old, new) = (before.prefix { $0.path == path }, after.prefix { $0.path == path })

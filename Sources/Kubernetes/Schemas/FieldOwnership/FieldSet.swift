@@ -76,7 +76,7 @@ public struct FieldSet: Hashable, Sendable {
     var high = nodes.count
     while low < high {
       let middle = (low + high) / 2
-      switch PathElement.order(nodes[middle].element, element) {
+      switch PathElement.compare(nodes[middle].element, element) {
       case .same: return nodes[middle]
       case .before: low = middle + 1
       case .after: high = middle
@@ -120,7 +120,7 @@ extension FieldSet {
 
   public func intersection(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return FieldSet() }
-    return narrowed(by: other) { left, right in
+    return mapNodes(by: other) { left, right in
       guard let right else { return nil }
       return Node(
         left.element, isMember: left.isMember && right.isMember,
@@ -131,7 +131,7 @@ extension FieldSet {
   /// Returns the set without exactly these paths. Paths below them are kept.
   public func subtracting(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return self }
-    return narrowed(by: other) { left, right in
+    return mapNodes(by: other) { left, right in
       guard let right else { return left }
       return Node(
         left.element, isMember: left.isMember && !right.isMember,
@@ -161,7 +161,7 @@ extension FieldSet {
 
   /// Maps each node with its counterpart in `other`. The cost is proportional to the size of this
   /// set, because the sets of many managers are each compared with one large change.
-  private func narrowed(by other: FieldSet, _ narrow: (Node, Node?) -> Node?) -> FieldSet {
+  private func mapNodes(by other: FieldSet, _ narrow: (Node, Node?) -> Node?) -> FieldSet {
     guard other.nodes.count > 8 * nodes.count else {
       return combined(with: other) { left, right in left.flatMap { narrow($0, right) } }
     }
@@ -185,7 +185,7 @@ extension FieldSet {
         node = combine(nodes[left], nil)
         left += 1
       } else {
-        switch PathElement.order(nodes[left].element, other.nodes[right].element) {
+        switch PathElement.compare(nodes[left].element, other.nodes[right].element) {
         case .before:
           node = combine(nodes[left], nil)
           left += 1

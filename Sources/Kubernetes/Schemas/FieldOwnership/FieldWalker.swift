@@ -6,15 +6,15 @@ struct FieldWalker: Sendable {
   let shapes: MergeShapes
 
   /// One value within a list.
-  struct Element {
+  struct ListElement {
     let path: PathElement
     let value: JSONValue
   }
 
   /// The shapes of an object's members or of a list's elements.
   enum ChildShapes {
-    case members(MergeShapes.Fields?, of: MergeShape)
-    case elements(keys: [MergeShape.Key]?, of: MergeShape)
+    case members(MergeShapes.StructFields?, of: MergeShape)
+    case elements(keys: [MergeShape.ListMapKey]?, of: MergeShape)
   }
 
   /// Returns the shapes of a value's children, or nil if the value is atomic.
@@ -39,14 +39,14 @@ struct FieldWalker: Sendable {
 
   /// Returns the elements of a list with their path elements. Elements without an identity are
   /// omitted.
-  func elements(_ values: [JSONValue], keys: [MergeShape.Key]?) -> [Element] {
+  func elements(_ values: [JSONValue], keys: [MergeShape.ListMapKey]?) -> [ListElement] {
     values.compactMap { value in
-      Self.path(of: value, keys: keys).map { Element(path: $0, value: value) }
+      Self.pathElement(of: value, keys: keys).map { ListElement(path: $0, value: value) }
     }
   }
 
   /// Returns nil for an element that lacks all keys, or that cannot be an element of a set.
-  static func path(of value: JSONValue, keys: [MergeShape.Key]?) -> PathElement? {
+  static func pathElement(of value: JSONValue, keys: [MergeShape.ListMapKey]?) -> PathElement? {
     guard let keys else {
       switch value {
       case .string, .number, .bool: return .value(value)
@@ -82,16 +82,16 @@ extension FieldWalker {
   /// Returns the fields that an applied object specifies (structured-merge-diff ToFieldSet): its
   /// leaves, map entries and list elements, but not the objects that contain them.
   func fields(of object: JSONObject, _ shape: MergeShape) -> FieldSet {
-    children(of: .object(object), shape)
+    childFields(of: .object(object), shape)
   }
 
-  private func children(of value: JSONValue, _ shape: MergeShape) -> FieldSet {
+  private func childFields(of value: JSONValue, _ shape: MergeShape) -> FieldSet {
     switch (childShapes(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       return FieldSet(
         object.members.map { member in
           let fieldShape = fields?.shape(of: member.name)
-          let children = children(of: member.value, fieldShape ?? rest)
+          let children = childFields(of: member.value, fieldShape ?? rest)
           let isLeaf = isLeaf(member.value, fieldShape ?? rest)
           return FieldSet.Node(
             .field(member.name), isMember: isLeaf || fieldShape == nil, children: children)
@@ -99,7 +99,7 @@ extension FieldWalker {
     case (.elements(let keys, let element), .array(let values)):
       return FieldSet(
         elements(values, keys: keys).map {
-          FieldSet.Node($0.path, isMember: true, children: children(of: $0.value, element))
+          FieldSet.Node($0.path, isMember: true, children: childFields(of: $0.value, element))
         })
     case (.members, _), (.elements, _), (nil, _): return FieldSet()
     }

@@ -4,15 +4,15 @@ import Objects
 
 /// The last applied manifest, which client-side apply stores in an annotation. kubectl compares it
 /// byte for byte, so both tools must write the same text.
-public enum LastApplied {
+public enum LastAppliedAnnotation {
   public static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
 
   /// Returns a manifest as kubectl serializes it (kubectl util.GetModifiedConfiguration): without
   /// the previous annotation, with `annotations` even if it is empty, and with a trailing newline.
-  static func text(of manifest: JSONObject) -> String {
+  static func annotationValue(of manifest: JSONObject) -> String {
     var stripped = manifest
-    stripped.edit("metadata") { meta in
-      meta.edit("annotations") { $0[annotation] = nil }
+    stripped.editMember("metadata") { meta in
+      meta.editMember("annotations") { $0[annotation] = nil }
     }
     return JSONValue.object(stripped).goJSON + "\n"
   }
@@ -20,8 +20,8 @@ public enum LastApplied {
   /// Returns the manifest with its last-applied annotation set.
   public static func annotated(_ manifest: JSONObject) -> JSONObject {
     var annotated = manifest
-    annotated.edit("metadata") { meta in
-      meta.edit("annotations") { $0[annotation] = .string(text(of: manifest)) }
+    annotated.editMember("metadata") { meta in
+      meta.editMember("annotations") { $0[annotation] = .string(annotationValue(of: manifest)) }
     }
     return annotated
   }

@@ -23,12 +23,12 @@ extension ManagedFields {
     precondition(manager.operation == .apply, "an applier applies")
     let operation = try ApplyOperation(configuration, live, kind, manager, now)
     do throws(ApplyFailure) {
-      return try operation.result(force: force)
+      return try operation.mergedObject(force: force)
     } catch {
       guard case .conflicts(let conflicts) = error else { throw error }
-      let rest = operation.withoutLastApplied(conflicts)
+      let rest = operation.withoutLastAppliedConflicts(conflicts)
       guard rest.isEmpty else { throw .conflicts(rest) }
-      return try operation.result(force: true)
+      return try operation.mergedObject(force: true)
     }
   }
 
@@ -52,11 +52,11 @@ extension ManagedFields {
       self.kind = kind
       self.manager = manager
       self.now = now
-      walker = FieldWalker(shapes: .of(kind))
+      walker = FieldWalker(shapes: .forKind(kind))
       shape = walker.shapes.shape(of: kind)
-      try Self.check(configuration, kind, shape, walker)
+      try Self.validateConfiguration(configuration, kind, shape, walker)
       var stripped = live
-      stripped?.edit("metadata") { $0["managedFields"] = nil }
+      stripped?.editMember("metadata") { $0["managedFields"] = nil }
       self.live = stripped
       // Unreadable managed fields count as empty.
       var managed = (try? ManagedFields(live?["metadata"]?["managedFields"])) ?? ManagedFields()
@@ -64,13 +64,13 @@ extension ManagedFields {
         let manager = FieldManager(
           name: ManagedFields.beforeFirstApply, operation: .update,
           apiVersion: manager.apiVersion, subresource: manager.subresource)
-        managed.update(
-          by: manager, from: walker.shapes.zero(of: kind), to: stripped, of: kind, at: now)
+        managed.updateOwnership(
+          by: manager, from: walker.shapes.zeroObject(of: kind), to: stripped, of: kind, at: now)
       }
       self.managed = managed
     }
 
-    private static func check(
+    private static func validateConfiguration(
       _ configuration: JSONObject, _ kind: Kind, _ shape: MergeShape, _ walker: FieldWalker
     ) throws(ApplyFailure) {
       let apiVersion = configuration["apiVersion"]?.string ?? ""
@@ -83,7 +83,7 @@ extension ManagedFields {
       if let managed = meta?["managedFields"], !managed.isNull {
         throw .badRequest("metadata.managedFields must be nil")
       }
-      if let problem = ConfigurationCheck.problem(in: configuration, shape, walker) {
+      if let problem = ApplyConfigurationValidator.validationError(in: configuration, shape, walker) {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
         let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
         // Kubernetes responds with 500, which makes clients retry a request that can never succeed.
@@ -91,12 +91,12 @@ extension ManagedFields {
       }
     }
 
-    func result(force: Bool) throws(ApplyFailure) -> JSONObject {
+    func mergedObject(force: Bool) throws(ApplyFailure) -> JSONObject {
       var managed = managed
       let entryIndex = managed.entryIndex(of: manager) ?? managed.entries.count
       let before =
         entryIndex < managed.entries.count ? managed.entries[entryIndex].fields : FieldSet()
-      let applied = ownable(walker.fields(of: configuration, shape))
+      let applied = ownableFields(walker.fields(of: configuration, shape))
       let ownedFields = applied.subtracting(ManagedFields.unowned)
       let entry = Entry(manager: manager, time: now.rfc3339, fields: ownedFields)
       if entryIndex < managed.entries.count {
@@ -117,9 +117,9 @@ extension ManagedFields {
     }
 
     /// Returns the fields that the manager can own through its subresource.
-    private func ownable(_ fields: FieldSet) -> FieldSet {
+    private func ownableFields(_ fields: FieldSet) -> FieldSet {
       manager.subresource == "status"
-        ? fields.removing(SubresourceMetadata.unownedByStatus(of: kind))
+        ? fields.removing(SubresourceMetadata.fieldsUnownedByStatus(of: kind))
         : kind.hasStatus ? fields.removing(ManagedFields.statusPath) : fields
     }
 
@@ -148,20 +148,20 @@ extension ManagedFields {
       var object = object
       // Kubernetes decodes the result into its Go type; for a custom kind, only the metadata.
       if kind.isCustom {
-        object.edit("metadata") { $0 = EmptyFields.removed(from: $0, type: "meta.v1.ObjectMeta") }
+        object.editMember("metadata") { $0 = EmptyFieldRemover.removingEmptyFields(from: $0, type: "meta.v1.ObjectMeta") }
       } else if let type = Schema.kubernetes.type(of: kind) {
-        object = type.decoded(object)
+        object = type.roundTripped(object)
       }
       if manager.name == "kubectl",
-        live?["metadata"]?["annotations"]?[LastApplied.annotation] != nil
+        live?["metadata"]?["annotations"]?[LastAppliedAnnotation.annotation] != nil
       {
-        object.edit("metadata") { meta in
-          meta.edit("annotations") { $0[LastApplied.annotation] = .string(lastAppliedText) }
+        object.editMember("metadata") { meta in
+          meta.editMember("annotations") { $0[LastAppliedAnnotation.annotation] = .string(lastAppliedText) }
         }
       }
       var managed = managed
       managed.entries.removeAll(where: \.isEmpty)
-      object.edit("metadata") { $0["managedFields"] = managed.json }
+      object.editMember("metadata") { $0["managedFields"] = managed.json }
       return object
     }
 
@@ -169,10 +169,10 @@ extension ManagedFields {
     /// back to client-side apply.
     private var lastAppliedText: String {
       var configuration = configuration
-      configuration.edit("metadata") { meta in
+      configuration.editMember("metadata") { meta in
         meta["managedFields"] = nil
         guard meta["annotations"]?.object != nil else { return }
-        meta.edit("annotations") { $0[LastApplied.annotation] = nil }
+        meta.editMember("annotations") { $0[LastAppliedAnnotation.annotation] = nil }
       }
       let text = JSONValue.object(configuration).goJSON + "\n"
       return text.utf8.count > ManagedFields.lastAppliedBytesMax ? "" : text
@@ -183,7 +183,7 @@ extension ManagedFields {
     /// Removes the conflicts on fields that still have their value from the last-applied
     /// annotation, so that `kubectl apply --server-side` takes over from `kubectl apply`
     /// (fieldmanager lastAppliedManager).
-    func withoutLastApplied(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
+    func withoutLastAppliedConflicts(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
       guard manager.name == "kubectl", let live, let lastApplied = lastApplied(in: live) else {
         return conflicts
       }
@@ -194,7 +194,7 @@ extension ManagedFields {
     }
 
     private func lastApplied(in live: JSONObject) -> JSONObject? {
-      guard let manifest = LastApplied.manifest(of: live) else { return nil }
+      guard let manifest = LastAppliedAnnotation.manifest(of: live) else { return nil }
       return manifest["apiVersion"]?.string == kind.apiVersion ? manifest : nil
     }
   }

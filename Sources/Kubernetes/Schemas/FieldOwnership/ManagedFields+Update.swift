@@ -27,19 +27,19 @@ extension ManagedFields {
   /// `[{}]` clears the managed fields, a valid list replaces them, and anything else keeps the old
   /// ones. An update does not add managed fields to an object that has none. The status is recorded
   /// only through its own subresource.
-  public static func record(
+  public static func recordWrite(
     _ manager: FieldManager, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
     at now: WallTime
   ) {
     var managed = initialFields(of: manager, from: old, to: new)
     let provided = new["metadata"]?["managedFields"]
-    new.edit("metadata") { $0["managedFields"] = nil }
+    new.editMember("metadata") { $0["managedFields"] = nil }
     if old != nil && managed.isEmpty { return }
-    let isChanged = managed.update(
-      by: manager, from: old ?? MergeShapes.of(kind).zero(of: kind), to: new, of: kind, at: now)
+    let isChanged = managed.updateOwnership(
+      by: manager, from: old ?? MergeShapes.forKind(kind).zeroObject(of: kind), to: new, of: kind, at: now)
     // Unchanged managed fields keep their original JSON.
     let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
-    new.edit("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
+    new.editMember("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
   }
 
   /// Returns the managed fields that a write starts from.
@@ -49,7 +49,7 @@ extension ManagedFields {
     let live = old?["metadata"]?["managedFields"]
     let provided = new["metadata"]?["managedFields"]
     if manager.subresource.isEmpty, provided != live {
-      if isReset(provided) { return ManagedFields() }
+      if isResetRequest(provided) { return ManagedFields() }
       // A client that does not understand managed fields must not destroy them.
       if let managed = try? ManagedFields(provided), !managed.isEmpty { return managed }
     }
@@ -59,7 +59,7 @@ extension ManagedFields {
   /// Updates ownership for a write, ignoring both objects' `managedFields`. Returns false if
   /// nothing changed.
   @discardableResult
-  mutating func update(
+  mutating func updateOwnership(
     by manager: FieldManager, from old: JSONObject, to new: JSONObject, of kind: Kind,
     at now: WallTime
   ) -> Bool {
@@ -77,7 +77,7 @@ extension ManagedFields {
       entries[entryIndex].time = now.rfc3339
     }
     entries.removeAll(where: \.isEmpty)
-    mergeAncientUpdates()
+    mergeOldestUpdates()
     return true
   }
 
@@ -85,12 +85,12 @@ extension ManagedFields {
   static func comparison(
     from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
   ) -> FieldComparison {
-    let shapes = MergeShapes.of(kind)
+    let shapes = MergeShapes.forKind(kind)
     let comparison = FieldComparison(
       from: old, to: new, shapes.shape(of: kind), FieldWalker(shapes: shapes)
     ).removing(Self.managedFieldsPath)
     switch subresource {
-    case "status": return comparison.removing(SubresourceMetadata.unownedByStatus(of: kind))
+    case "status": return comparison.removing(SubresourceMetadata.fieldsUnownedByStatus(of: kind))
     case "", "scale": return kind.hasStatus ? comparison.removing(Self.statusPath) : comparison
     default: return comparison
     }
@@ -99,7 +99,7 @@ extension ManagedFields {
   /// Merges the oldest update entries beyond the limit into one entry for each API version
   /// (fieldmanager capManagersManager). A version's first entry is unchanged until there is another
   /// to merge it with.
-  private mutating func mergeAncientUpdates() {
+  private mutating func mergeOldestUpdates() {
     let updates = entries.filter { $0.manager.operation == .update }
     var surplus = updates.count - Self.updatesMax
     guard surplus > 0 else { return }

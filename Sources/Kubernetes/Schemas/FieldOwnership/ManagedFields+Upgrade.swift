@@ -5,12 +5,12 @@ extension ManagedFields {
   /// Transfers the fields that client-side apply wrote to the server-side applier. Otherwise,
   /// fields removed from the manifest would stay forever (kubectl's csaupgrade). Returns the object
   /// unchanged if client-side apply was never used.
-  public static func upgraded(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
+  public static func upgradedToServerSideApply(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
     guard var managed = try? ManagedFields(live["metadata"]?["managedFields"]) else { return live }
     // Client-side `kubectl apply` writes the last-applied annotation together with the manifest's
     // fields, so the manager that owns the annotation also owns those fields.
     let annotationPath = FieldSet(
-      path: [.field("metadata"), .field("annotations"), .field(LastApplied.annotation)])
+      path: [.field("metadata"), .field("annotations"), .field(LastAppliedAnnotation.annotation)])
     let owned = managed.entries.filter { entry in
       entry.manager.operation == .update && entry.manager.subresource.isEmpty
         && !entry.fields.intersection(annotationPath).isEmpty
@@ -26,7 +26,7 @@ extension ManagedFields {
       managed.entries.append(Entry(manager: manager, time: owned[0].time, fields: fields))
     }
     var object = live
-    object.edit("metadata") { $0["managedFields"] = managed.json }
+    object.editMember("metadata") { $0["managedFields"] = managed.json }
     return object
   }
 }

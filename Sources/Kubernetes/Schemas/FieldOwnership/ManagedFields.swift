@@ -99,7 +99,7 @@ extension ManagedFields {
   }
 
   /// Returns whether a client requests clearing the managed fields, with `managedFields: [{}]`.
-  static func isReset(_ json: JSONValue?) -> Bool {
+  static func isResetRequest(_ json: JSONValue?) -> Bool {
     guard let elements = json?.array, elements.count == 1 else { return false }
     return elements[0].isEmptyContainer && !elements[0].isNull
   }
@@ -166,7 +166,7 @@ extension ManagedFields.Entry {
   mutating func remove(_ paths: FieldSet) {
     switch storage {
     case .text(let text):
-      if Self.lacks(paths, text) { return }
+      if Self.containsNone(paths, text) { return }
       fields = fields.subtracting(paths)
     case .fields(let fields): storage = .fields(fields.subtracting(paths))
     }
@@ -175,14 +175,14 @@ extension ManagedFields.Entry {
   /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the
   /// entry, so it gives up on large sets and on list elements, whose names have many equivalent
   /// forms.
-  private static func lacks(_ paths: FieldSet, _ text: JSONObject) -> Bool {
+  private static func containsNone(_ paths: FieldSet, _ text: JSONObject) -> Bool {
     paths.nodes.count <= 16
       && paths.nodes.allSatisfy { node in
         guard case .field = node.element else { return false }
         let name = node.element.memberName
         guard text.contains(name) else { return true }
         guard !node.isMember, let below = text[name]?.object else { return false }
-        return lacks(node.children, below)
+        return containsNone(node.children, below)
       }
   }
 
@@ -217,9 +217,9 @@ extension FieldManager {
   /// Returns whether both managers use the same entry. An applier has one entry, regardless of its
   /// API version.
   public func sharesEntry(with other: FieldManager) -> Bool {
-    name.hasBytes(of: other.name) && operation == other.operation
-      && subresource.hasBytes(of: other.subresource)
-      && (operation == .apply || apiVersion.hasBytes(of: other.apiVersion))
+    name.hasSameBytes(of: other.name) && operation == other.operation
+      && subresource.hasSameBytes(of: other.subresource)
+      && (operation == .apply || apiVersion.hasSameBytes(of: other.apiVersion))
   }
 
   /// Orders by the bytes of the name, then the version and the subresource.
@@ -227,7 +227,7 @@ extension FieldManager {
     let pairs = [
       (name, other.name), (apiVersion, other.apiVersion), (subresource, other.subresource),
     ]
-    for (left, right) in pairs where !left.hasBytes(of: right) {
+    for (left, right) in pairs where !left.hasSameBytes(of: right) {
       return left.compareBytes(to: right) < 0
     }
     return false

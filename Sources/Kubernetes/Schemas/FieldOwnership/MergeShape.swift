@@ -13,7 +13,7 @@ indirect enum MergeShape: Sendable {
   case map(of: MergeShape)
   /// A list of unique scalars.
   case set
-  case list(keys: [Key], of: MergeShape)
+  case list(keys: [ListMapKey], of: MergeShape)
   /// A value without a schema: objects are maps, and everything else is atomic.
   case unknown
 
@@ -30,7 +30,7 @@ indirect enum MergeShape: Sendable {
 
   typealias TypeIndex = Int
 
-  struct Key: Sendable {
+  struct ListMapKey: Sendable {
     let name: String
     /// The value that is used if an element omits the key.
     let defaultValue: JSONValue?
@@ -41,7 +41,7 @@ indirect enum MergeShape: Sendable {
 struct MergeShapes: Sendable {
   static let kubernetes = MergeShapes(.kubernetes)
 
-  struct Fields: Sendable {
+  struct StructFields: Sendable {
     /// The index of each field. Empty for a type with so few fields that a linear search is faster.
     private let indices: [ExactString: Int]
     private let names: [String]
@@ -65,15 +65,15 @@ struct MergeShapes: Sendable {
 
     func shape(of name: String) -> MergeShape? {
       let index =
-        indices.isEmpty ? names.firstIndex { $0.hasBytes(of: name) } : indices[ExactString(name)]
+        indices.isEmpty ? names.firstIndex { $0.hasSameBytes(of: name) } : indices[ExactString(name)]
       return index.map { shapes[$0] }
     }
   }
 
-  private let types: [Fields]
+  private let types: [StructFields]
   private let indices: [String: MergeShape.TypeIndex]
   /// The types of a custom kind. Their indices follow those of the built-in types.
-  private var customTypes: [Fields] = []
+  private var customTypes: [StructFields] = []
   /// The shape of a custom kind's objects.
   var root: MergeShape?
 
@@ -82,25 +82,25 @@ struct MergeShapes: Sendable {
     for (index, type) in schema.types.enumerated() { indices[type.name] = index }
     self.indices = indices
     types = schema.types.map { type in
-      Fields(
+      StructFields(
         type.fields.map { ($0.name, Self.shape(of: $0, schema, indices)) },
-        zero: type.fields.compactMap { Self.zero(of: $0, schema) })
+        zero: type.fields.compactMap { Self.zeroValueMember(of: $0, schema) })
     }
   }
 
   init(extending base: MergeShapes) { self = base }
 
   /// Returns the shapes for a kind's objects.
-  static func of(_ kind: Kind) -> MergeShapes {
+  static func forKind(_ kind: Kind) -> MergeShapes {
     guard let version = kind.custom?.version else { return .kubernetes }
     return version.derivedValues.value { MergeShapes(customSchema: version.schemaJSON) }
   }
 
-  subscript(index: MergeShape.TypeIndex) -> Fields {
+  subscript(index: MergeShape.TypeIndex) -> StructFields {
     index < types.count ? types[index] : customTypes[index - types.count]
   }
 
-  mutating func add(_ fields: Fields) -> MergeShape.TypeIndex {
+  mutating func addCustomType(_ fields: StructFields) -> MergeShape.TypeIndex {
     customTypes.append(fields)
     return types.count + customTypes.count - 1
   }
@@ -114,7 +114,7 @@ struct MergeShapes: Sendable {
   }
 
   /// Returns the object that Go decodes from `{}`, in which non-pointer structs are present.
-  func zero(of kind: Kind) -> JSONObject {
+  func zeroObject(of kind: Kind) -> JSONObject {
     guard case .fields(let index) = shape(of: kind) else { return JSONObject() }
     return JSONObject(self[index].zero)
   }
@@ -130,27 +130,27 @@ struct MergeShapes: Sendable {
       switch field.list {
       case .atomic: return .leaf(.atomicList(of: shape))
       case .set: return .set
-      case .map(let keys): return .list(keys: keys.map { key($0, element, schema) }, of: shape)
+      case .map(let keys): return .list(keys: keys.map { listMapKey($0, element, schema) }, of: shape)
       case nil:
         // For types that predate list types, use the strategic merge patch behavior.
         guard field.patch.merges else { return .leaf(.atomicList(of: shape)) }
         guard let key = field.mergeKey else { return .set }
-        return .list(keys: [Self.key(key, element, schema)], of: shape)
+        return .list(keys: [Self.listMapKey(key, element, schema)], of: shape)
       }
     case .string, .bytes, .int32, .int64, .double, .boolean, .any, .object, .map:
       return shape(of: field.type, isAtomic: field.isAtomic, schema, indices)
     }
   }
 
-  private static func key(
+  private static func listMapKey(
     _ name: String, _ element: FieldType, _ schema: Schema
-  ) -> MergeShape.Key {
+  ) -> MergeShape.ListMapKey {
     guard case .object(let type) = element, let field = schema.type(type)?.field(name) else {
-      return MergeShape.Key(name: name, defaultValue: nil)
+      return MergeShape.ListMapKey(name: name, defaultValue: nil)
     }
     // The schema gives required strings the default "", which is only Go's zero value.
     let hasNoDefault = field.isRequired && field.defaultValue == ""
-    return MergeShape.Key(name: name, defaultValue: hasNoDefault ? nil : field.defaultValue)
+    return MergeShape.ListMapKey(name: name, defaultValue: hasNoDefault ? nil : field.defaultValue)
   }
 
   private static func shape(
@@ -180,13 +180,13 @@ struct MergeShapes: Sendable {
   }
 
   /// Returns the JSON member for a field's zero value, or nil if JSON omits it.
-  private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
+  private static func zeroValueMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
     if case .object(let name) = field.type, let type = schema.type(name), !field.isPointer {
       switch type.form {
       case .fields:
         return JSONObject.Member(
           name: field.name,
-          value: .object(JSONObject(type.fields.compactMap { zero(of: $0, schema) })))
+          value: .object(JSONObject(type.fields.compactMap { zeroValueMember(of: $0, schema) })))
       case .time, .microTime: return field.omitsZero ? nil : .init(name: field.name, value: .null)
       case .quantity, .intOrString, .duration, .any, .anyObject, .schemaOrSchemas,
         .schemaOrBoolean, .schemaOrStrings:

@@ -4,7 +4,7 @@ import JSON
 extension MergeShapes {
   init(customSchema schema: JSONObject) {
     self.init(extending: .kubernetes)
-    root = fields(of: .object(schema), isResource: true, isAtomic: false)
+    root = objectShape(of: .object(schema), isResource: true, isAtomic: false)
   }
 
   /// The parser's depth limit for schemas bounds this recursion.
@@ -15,12 +15,12 @@ extension MergeShapes {
     case "string": return .leaf(.string)
     case "integer", "number": return .leaf(.number)
     case "boolean": return .leaf(.boolean)
-    case "array": return list(schema)
+    case "array": return listShape(schema)
     case "object":
       let isAtomic = schema["x-kubernetes-map-type"] == "atomic"
       guard let values = schema["additionalProperties"], values != false else {
         let isResource = schema["x-kubernetes-embedded-resource"] == true
-        return fields(of: schema, isResource: isResource, isAtomic: isAtomic)
+        return objectShape(of: schema, isResource: isResource, isAtomic: isAtomic)
       }
       let element = shape(ofCustom: values)
       return isAtomic ? .leaf(.atomicMap(of: element)) : .map(of: element)
@@ -28,7 +28,7 @@ extension MergeShapes {
     }
   }
 
-  private mutating func list(_ schema: JSONValue) -> MergeShape {
+  private mutating func listShape(_ schema: JSONValue) -> MergeShape {
     let items = schema["items"]
     let element = shape(ofCustom: items)
     switch schema["x-kubernetes-list-type"]?.string {
@@ -36,14 +36,14 @@ extension MergeShapes {
     case "set" where items?["type"] != "object" && items?["type"] != "array": return .set
     case "map":
       let keys = (schema["x-kubernetes-list-map-keys"]?.array ?? []).compactMap(\.string).map {
-        MergeShape.Key(name: $0, defaultValue: items?["properties"]?[$0]?["default"])
+        MergeShape.ListMapKey(name: $0, defaultValue: items?["properties"]?[$0]?["default"])
       }
       return .list(keys: keys, of: element)
     default: return .leaf(.atomicList(of: element))
     }
   }
 
-  private mutating func fields(
+  private mutating func objectShape(
     of schema: JSONValue, isResource: Bool, isAtomic: Bool
   ) -> MergeShape {
     var fields: [(name: String, shape: MergeShape)] = []
@@ -55,7 +55,7 @@ extension MergeShapes {
       fields.append((member.name, shape(ofCustom: member.value)))
     }
     let preservesUnknownFields = schema["x-kubernetes-preserve-unknown-fields"] == true
-    let index = add(Fields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
+    let index = addCustomType(StructFields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
     return isAtomic ? .leaf(.atomicObject(index)) : .fields(index)
   }
 }

@@ -27,11 +27,11 @@ public enum PathElement: Sendable {
 
 extension PathElement: Hashable, Comparable {
   public static func == (left: PathElement, right: PathElement) -> Bool {
-    order(left, right) == .same
+    compare(left, right) == .same
   }
 
   public static func < (left: PathElement, right: PathElement) -> Bool {
-    order(left, right) == .before
+    compare(left, right) == .before
   }
 
   public func hash(into hasher: inout Hasher) {
@@ -50,11 +50,11 @@ extension PathElement: Hashable, Comparable {
   }
 
   /// Fields, then keys, values, indexes: the order in which `fieldsV1` has them.
-  static func order(_ left: PathElement, _ right: PathElement) -> Order {
+  static func compare(_ left: PathElement, _ right: PathElement) -> Order {
     switch (left, right) {
-    case (.field(let left), .field(let right)): order(left, right)
-    case (.key(let left), .key(let right)): order(left, right)
-    case (.value(let left), .value(let right)): order(left, right)
+    case (.field(let left), .field(let right)): compare(left, right)
+    case (.key(let left), .key(let right)): compare(left, right)
+    case (.value(let left), .value(let right)): compare(left, right)
     case (.index(let left), .index(let right)):
       left == right ? .same : left < right ? .before : .after
     case (.field, _), (.key, .value), (.key, .index), (.value, .index): .before
@@ -63,34 +63,34 @@ extension PathElement: Hashable, Comparable {
   }
 
   /// Compares the UTF-8 bytes, as Go compares strings.
-  private static func order(_ left: String, _ right: String) -> Order {
+  private static func compare(_ left: String, _ right: String) -> Order {
     let difference = left.compareBytes(to: right)
     return difference == 0 ? .same : difference < 0 ? .before : .after
   }
 
-  private static func order(_ left: [KeyField], _ right: [KeyField]) -> Order {
+  private static func compare(_ left: [KeyField], _ right: [KeyField]) -> Order {
     for (left, right) in zip(left, right) {
-      let byName = order(left.name, right.name)
+      let byName = compare(left.name, right.name)
       if byName != .same { return byName }
-      let byValue = order(left.value, right.value)
+      let byValue = compare(left.value, right.value)
       if byValue != .same { return byValue }
     }
     return left.count == right.count ? .same : left.count < right.count ? .before : .after
   }
 
   /// An arbitrary but deterministic total order: numbers by value, and strings by bytes.
-  private static func order(_ left: JSONValue, _ right: JSONValue) -> Order {
+  private static func compare(_ left: JSONValue, _ right: JSONValue) -> Order {
     switch (left, right) {
-    case (.string(let left), .string(let right)): return order(left, right)
+    case (.string(let left), .string(let right)): return compare(left, right)
     case (.number(let one), .number(let other)):
       if one == other { return .same }
       if let one = one.int64, let other = other.int64 { return one < other ? .before : .after }
-      return order(one.text, other.text)
+      return compare(one.text, other.text)
     case (.null, _), (.bool, _), (.number, _), (.string, _), (.array, _), (.object, _):
       if left == right { return .same }
       let ranks = (left.rank, right.rank)
       if ranks.0 != ranks.1 { return ranks.0 < ranks.1 ? .before : .after }
-      return order(left.text(), right.text())
+      return compare(left.text(), right.text())
     }
   }
 }
@@ -147,12 +147,12 @@ extension PathElement {
     if name.hasPrefix(bytes: "f:") {
       self = .field(rest)
     } else if name.utf8.starts(with: "v:".utf8) {
-      self = .value(try Self.value(rest, of: name))
+      self = .value(try Self.parseValue(rest, of: name))
     } else if name.utf8.starts(with: "i:".utf8) {
       guard let index = Int(rest) else { throw .malformed(name) }
       self = .index(index)
     } else if name.utf8.starts(with: "k:".utf8) {
-      guard let object = try Self.value(rest, of: name).object else { throw .malformed(name) }
+      guard let object = try Self.parseValue(rest, of: name).object else { throw .malformed(name) }
       self = .key(
         object.members.map { KeyField(name: $0.name, value: $0.value) }
           .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) })
@@ -161,7 +161,7 @@ extension PathElement {
     }
   }
 
-  private static func value(_ text: String, of name: String) throws(FieldSetError) -> JSONValue {
+  private static func parseValue(_ text: String, of name: String) throws(FieldSetError) -> JSONValue {
     do throws(JSONError) {
       return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
     } catch {

@@ -9,7 +9,7 @@ public enum SubresourceMetadata {
   private static let fields = ["annotations", "finalizers", "labels", "ownerReferences"]
 
   /// Returns the metadata fields that a status write leaves unchanged.
-  public static func preservedByStatus(of kind: Kind) -> [String] {
+  public static func fieldsPreservedByStatus(of kind: Kind) -> [String] {
     switch kind.directory {
     case "deployments": ["labels"]
     // Old kubelets corrupt owner references.
@@ -24,19 +24,19 @@ public enum SubresourceMetadata {
 
   /// Returns the fields that a status write cannot own, because it does not change them
   /// (GetResetFields).
-  static func unownedByStatus(of kind: Kind) -> FieldSet {
-    let preserved = preservedByStatus(of: kind)
+  static func fieldsUnownedByStatus(of kind: Kind) -> FieldSet {
+    let preserved = fieldsPreservedByStatus(of: kind)
     let metadata: [[PathElement]] =
       preserved == fields
       ? [[.field("metadata")]] : preserved.map { [.field("metadata"), .field($0)] }
     return metadata.reduce(FieldSet(path: [.field("spec")])) { $0.union(FieldSet(path: $1)) }
   }
 
-  public static func copy(
+  public static func copyMetadata(
     from source: JSONObject, into object: inout JSONObject, keeping preserved: [String] = []
   ) {
     let meta = source["metadata"]
-    object.edit("metadata") { metadata in
+    object.editMember("metadata") { metadata in
       for field in fields where !preserved.contains(field) { metadata[field] = meta?[field] }
     }
   }

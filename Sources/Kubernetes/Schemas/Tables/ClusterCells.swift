@@ -3,21 +3,21 @@ import JSON
 import Objects
 
 /// The table rows of cluster-level kinds: nodes, RBAC, admission and flow control.
-extension TableRows {
-  static let cluster: [String: TableRows] = [
-    "nodes": TableRows(NodeCells.columns, NodeCells.cells),
+extension TableDefinition {
+  static let cluster: [String: TableDefinition] = [
+    "nodes": TableDefinition(NodeCells.columns, NodeCells.cells),
     "clusterrolebindings": binding, "rolebindings": binding,
     "certificatesigningrequests": signingRequest, "apiservices": apiService,
     "mutatingwebhookconfigurations": webhooks, "validatingwebhookconfigurations": webhooks,
-    "validatingadmissionpolicies": admissionPolicy(counting: "Validations"),
-    "mutatingadmissionpolicies": admissionPolicy(counting: "Mutations"),
+    "validatingadmissionpolicies": admissionPolicyTable(counting: "Validations"),
+    "mutatingadmissionpolicies": admissionPolicyTable(counting: "Mutations"),
     "mutatingadmissionpolicybindings": admissionPolicyBinding,
     "validatingadmissionpolicybindings": admissionPolicyBinding, "flowschemas": flowSchema,
     "prioritylevelconfigurations": priorityLevel, "priorityclasses": priorityClass,
     "runtimeclasses": runtimeClass, "componentstatuses": componentStatus,
   ]
 
-  private static let componentStatus = TableRows([
+  private static let componentStatus = TableDefinition([
     .name, .init("Status", "Whether the component is healthy."),
     .init("Message", "Health check message."), .init("Error", "Health check error."),
   ]) { row in
@@ -31,7 +31,7 @@ extension TableRows {
     ]
   }
 
-  private static let binding = TableRows([
+  private static let binding = TableDefinition([
     .name, .init("Role", "The role that is granted."), .age,
     .init("Users", priority: 1, "Users that are granted the role."),
     .init("Groups", priority: 1, "Groups that are granted the role."),
@@ -39,7 +39,7 @@ extension TableRows {
   ]) { row in
     let role = row.json["roleRef"]
     let subjects = row.json["subjects"]?.array ?? []
-    func names(_ kind: String) -> JSONValue {
+    func subjectNames(_ kind: String) -> JSONValue {
       let named = subjects.filter { $0["kind"]?.string == kind }.map { subject in
         let name = subject["name"]?.string ?? ""
         guard kind == "ServiceAccount" else { return name }
@@ -49,11 +49,11 @@ extension TableRows {
     }
     return [
       row.name, .string("\(role?["kind"]?.string ?? "")/\(role?["name"]?.string ?? "")"), row.age,
-      names("User"), names("Group"), names("ServiceAccount"),
+      subjectNames("User"), subjectNames("Group"), subjectNames("ServiceAccount"),
     ]
   }
 
-  private static let signingRequest = TableRows([
+  private static let signingRequest = TableDefinition([
     .name, .age, .init("SignerName", "The requested signer."),
     .init("Requestor", "The user who created the request."),
     .init("RequestedDuration", "Requested lifetime of the certificate."),
@@ -66,13 +66,13 @@ extension TableRows {
     if !(row.status?["certificate"]?.string ?? "").isEmpty { state += ",Issued" }
     let seconds = row.spec?["expirationSeconds"]?.int64
     return [
-      row.name, row.age, CellPlaceholder.orNone(row.spec?["signerName"]?.string),
+      row.name, row.age, CellPlaceholder.textOrNone(row.spec?["signerName"]?.string),
       .string(row.spec?["username"]?.string ?? ""),
-      .string(seconds.map { Age.text(seconds: $0) } ?? CellPlaceholder.none), .string(state),
+      .string(seconds.map { AgeFormatter.text(seconds: $0) } ?? CellPlaceholder.none), .string(state),
     ]
   }
 
-  private static let apiService = TableRows([
+  private static let apiService = TableDefinition([
     .name, .init("Service", "The Service that serves the API group."),
     .init("Available", "Whether the API is available, with the reason if not."), .age,
   ]) { row in
@@ -87,12 +87,12 @@ extension TableRows {
     return [row.name, .string(service ?? "Local"), .string(available), row.age]
   }
 
-  private static let webhooks = TableRows([
+  private static let webhooks = TableDefinition([
     .name, .init("Webhooks", .integer, "Number of webhooks."), .age,
   ]) { [$0.name, .number(Int64($0.json["webhooks"]?.array?.count ?? 0)), $0.age] }
 
-  private static func admissionPolicy(counting list: String) -> TableRows {
-    TableRows([
+  private static func admissionPolicyTable(counting list: String) -> TableDefinition {
+    TableDefinition([
       .name, .init(list, .integer, "Number of expressions."),
       .init("ParamKind", "Kind of the parameter resource."), .age,
     ]) { row in
@@ -106,7 +106,7 @@ extension TableRows {
     }
   }
 
-  private static let admissionPolicyBinding = TableRows([
+  private static let admissionPolicyBinding = TableDefinition([
     .name, .init("PolicyName", "The policy that is bound."),
     .init("ParamRef", "Reference to the policy's parameters."), .age,
   ]) { row in
@@ -116,7 +116,7 @@ extension TableRows {
         let namespace = reference["namespace"]?.string
         parameters = namespace.map { "\($0)/\(name)" } ?? name
       } else if reference["selector"]?.object != nil {
-        parameters = LabelTerms.text(reference["selector"])
+        parameters = LabelSelectorFormatter.format(reference["selector"])
       }
     }
     return [
@@ -124,7 +124,7 @@ extension TableRows {
     ]
   }
 
-  private static let flowSchema = TableRows([
+  private static let flowSchema = TableDefinition([
     .name, .init("PriorityLevel", "Priority level of matching requests."),
     .init(
       "MatchingPrecedence",
@@ -133,14 +133,14 @@ extension TableRows {
     .init("MissingPL", "Whether the priority level is missing."),
   ]) { row in
     [
-      row.name, CellPlaceholder.orNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
-      row.spec("matchingPrecedence"),
-      CellPlaceholder.orNone(row.spec?["distinguisherMethod"]?["type"]?.string), row.age,
+      row.name, CellPlaceholder.textOrNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
+      row.specCount("matchingPrecedence"),
+      CellPlaceholder.textOrNone(row.spec?["distinguisherMethod"]?["type"]?.string), row.age,
       .string(row.condition("Dangling")?["status"]?.string ?? "?"),
     ]
   }
 
-  private static let priorityLevel = TableRows([
+  private static let priorityLevel = TableDefinition([
     .name, .init("Type", "Whether requests are limited or exempt."),
     .init("NominalConcurrencyShares", "Share of the server's concurrency limit."),
     .init("Queues", "Number of request queues."),
@@ -149,17 +149,17 @@ extension TableRows {
   ]) { row in
     let limited = row.spec?["limited"]
     let queuing = limited?["limitResponse"]?["queuing"]
-    func number(_ value: JSONValue?) -> JSONValue {
+    func numberOrNone(_ value: JSONValue?) -> JSONValue {
       value?.int64.map { .number($0) } ?? .string(CellPlaceholder.none)
     }
     return [
       row.name, .string(row.spec?["type"]?.string ?? ""),
-      number(limited?["nominalConcurrencyShares"]), number(queuing?["queues"]),
-      number(queuing?["handSize"]), number(queuing?["queueLengthLimit"]), row.age,
+      numberOrNone(limited?["nominalConcurrencyShares"]), numberOrNone(queuing?["queues"]),
+      numberOrNone(queuing?["handSize"]), numberOrNone(queuing?["queueLengthLimit"]), row.age,
     ]
   }
 
-  private static let priorityClass = TableRows([
+  private static let priorityClass = TableDefinition([
     .name, .init("Value", .integer, "Pods with a higher value are scheduled first."),
     .init("Global-Default", .boolean, "Whether this is the default priority class."), .age,
     .init("PreemptionPolicy", "Whether pods of this class can preempt other pods."),
@@ -171,7 +171,7 @@ extension TableRows {
     ]
   }
 
-  private static let runtimeClass = TableRows([
+  private static let runtimeClass = TableDefinition([
     .name, .init("Handler", "Name of the container runtime handler."), .age,
   ]) { [$0.name, .string($0.json["handler"]?.string ?? ""), $0.age] }
 }

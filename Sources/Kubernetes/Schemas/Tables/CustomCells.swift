@@ -2,11 +2,11 @@ import JSON
 import Objects
 
 /// The columns of a custom kind are its `additionalPrinterColumns` (apiextensions tableconvertor).
-extension TableRows {
+extension TableDefinition {
   /// The maximum number of columns shown. Each one adds a cell to every row of a list.
   private static let columnsMax = 100
 
-  init(_ version: DefinedVersion) {
+  init(_ version: DefinitionVersion) {
     let age: JSONValue = [
       "name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp",
       "description": .string(ObjectTable.Column.age.description),
@@ -21,7 +21,7 @@ extension TableRows {
       var budget = 4096 + 16 * JSONSize(of: json).bytes
       return [row.name]
         + zip(columns, paths).map { column, path in
-          guard let value = path?.first(in: json, budget: &budget) else { return .null }
+          guard let value = path?.firstMatch(in: json, budget: &budget) else { return .null }
           budget -= JSONSize(of: value).bytes
           return Self.cell(value, column.type, row) ?? .null
         }
@@ -39,7 +39,7 @@ extension TableRows {
     case (.integer, .number(let number)):
       (value.int64 ?? Double(number.text).flatMap { Int64(exactly: $0.rounded(.towardZero)) })
         .map { .number($0) }
-    case (.date, .string): .string(row.since(value) ?? "<invalid>")
+    case (.date, .string): .string(row.ageText(value) ?? "<invalid>")
     case (.boolean, _), (.number, _), (.integer, _), (.date, _): nil
     }
   }

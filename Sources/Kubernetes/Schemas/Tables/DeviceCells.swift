@@ -2,15 +2,15 @@ import JSON
 import Objects
 
 /// The table rows of Dynamic Resource Allocation kinds.
-extension TableRows {
-  static let devices: [String: TableRows] = [
+extension TableDefinition {
+  static let devices: [String: TableDefinition] = [
     "deviceclasses": nameAndAge, "resourceclaims": resourceClaim,
     "resourceclaimtemplates": nameAndAge, "resourceslices": resourceSlice,
   ]
 
-  private static let nameAndAge = TableRows([.name, .age]) { [$0.name, $0.age] }
+  private static let nameAndAge = TableDefinition([.name, .age]) { [$0.name, $0.age] }
 
-  private static let resourceClaim = TableRows([
+  private static let resourceClaim = TableDefinition([
     .name, .init("State", "Whether the claim has devices, and whether pods use them."), .age,
   ]) { row in
     let status = ResourceV1.ResourceClaim(row.object).status
@@ -21,7 +21,7 @@ extension TableRows {
     return [row.name, .string(states.isEmpty ? "pending" : states.joined(separator: ",")), row.age]
   }
 
-  private static let resourceSlice = TableRows([
+  private static let resourceSlice = TableDefinition([
     .name, .init("Node", "The node that has the devices, if they are local."),
     .init("Driver", "The driver of the devices."), .init("Pool", "The pool of the devices."), .age,
   ]) { row in

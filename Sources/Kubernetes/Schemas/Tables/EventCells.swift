@@ -19,26 +19,26 @@ enum EventCells {
 
   @Sendable static func cells(_ row: TableRow) -> [JSONValue] {
     let json = row.json
-    let eventTime = TableRow.time(json["eventTime"])
-    let first = TableRow.time(json["firstTimestamp"]) ?? eventTime
+    let eventTime = TableRow.parseTime(json["eventTime"])
+    let first = TableRow.parseTime(json["firstTimestamp"]) ?? eventTime
     let last =
-      TableRow.time(json["series"]?["lastObservedTime"])
-      ?? TableRow.time(json["lastTimestamp"]) ?? first
+      TableRow.parseTime(json["series"]?["lastObservedTime"])
+      ?? TableRow.parseTime(json["lastTimestamp"]) ?? first
     let count = json["series"]?["count"]?.int64 ?? json["count"]?.int64 ?? 1
     let regarding = json["involvedObject"] ?? json["regarding"]
     let kind = (regarding?["kind"]?.string ?? "").lowercased()
     let fieldPath = regarding?["fieldPath"]?.string ?? ""
     let message = (json["message"]?.string ?? json["note"]?.string ?? "").trimmedEnd
     return [
-      .string(Age.text(since: last, now: row.now)), .string(json["type"]?.string ?? ""),
+      .string(AgeFormatter.text(since: last, now: row.now)), .string(json["type"]?.string ?? ""),
       .string(json["reason"]?.string ?? ""),
       .string("\(kind)/\(regarding?["name"]?.string ?? "")"), .string(fieldPath),
-      .string(source(json)), .string(message), .string(Age.text(since: first, now: row.now)),
+      .string(eventSource(json)), .string(message), .string(AgeFormatter.text(since: first, now: row.now)),
       .number(max(count, 1)), row.name,
     ]
   }
 
-  private static func source(_ json: JSONObject) -> String {
+  private static func eventSource(_ json: JSONObject) -> String {
     let component = json["source"]?["component"]?.string ?? ""
     let host = json["source"]?["host"]?.string ?? ""
     if component.isEmpty {

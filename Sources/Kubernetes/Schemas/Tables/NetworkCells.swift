@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-extension TableRows {
-  static let network: [String: TableRows] = [
+extension TableDefinition {
+  static let network: [String: TableDefinition] = [
     "services": service, "endpoints": endpoints, "endpointslices": endpointSlice,
     "ingresses": ingress, "ingressclasses": ingressClass, "ipaddresses": ipAddress,
     "networkpolicies": networkPolicy, "servicecidrs": serviceCIDR,
@@ -11,7 +11,7 @@ extension TableRows {
 
   // MARK: - Services
 
-  private static let service = TableRows([
+  private static let service = TableDefinition([
     .name, .init("Type", "Type of the Service."),
     .init("Cluster-IP", "IP address inside the cluster."),
     .init("External-IP", "External IP addresses."),
@@ -19,19 +19,19 @@ extension TableRows {
   ]) { row in
     let address = row.spec?["clusterIPs"]?[0]?.string ?? row.spec?["clusterIP"]?.string
     return [
-      row.name, .string(row.spec?["type"]?.string ?? ""), CellPlaceholder.orNone(address),
-      .string(externalAddress(of: row)), CellPlaceholder.orNone(ports(of: row)), row.age,
-      .string(CellList.labels(row.spec?["selector"])),
+      row.name, .string(row.spec?["type"]?.string ?? ""), CellPlaceholder.textOrNone(address),
+      .string(externalAddress(of: row)), CellPlaceholder.textOrNone(servicePorts(of: row)), row.age,
+      .string(CellListFormatter.formatLabels(row.spec?["selector"])),
     ]
   }
 
   private static func externalAddress(of row: TableRow) -> String {
-    let external = CellList.strings(row.spec?["externalIPs"])
+    let external = CellListFormatter.strings(row.spec?["externalIPs"])
     switch row.spec?["type"]?.string {
     case "ClusterIP", "NodePort":
       return external.isEmpty ? CellPlaceholder.none : external.joined(separator: ",")
     case "LoadBalancer":
-      let all = balancers(row.status) + external
+      let all = loadBalancerAddresses(row.status) + external
       return all.isEmpty ? "<pending>" : all.joined(separator: ",")
     case "ExternalName": return row.spec?["externalName"]?.string ?? ""
     default: return CellPlaceholder.unknown
@@ -39,7 +39,7 @@ extension TableRows {
   }
 
   /// Returns the sorted, unique addresses and host names of the load balancers.
-  private static func balancers(_ status: JSONValue?) -> [String] {
+  private static func loadBalancerAddresses(_ status: JSONValue?) -> [String] {
     let entries = status?["loadBalancer"]?["ingress"]?.array ?? []
     let texts = entries.compactMap { entry in
       let address = entry["ip"]?.string ?? ""
@@ -48,7 +48,7 @@ extension TableRows {
     return Set(texts.filter { !$0.isEmpty }).sorted()
   }
 
-  private static func ports(of row: TableRow) -> String {
+  private static func servicePorts(of row: TableRow) -> String {
     (row.spec?["ports"]?.array ?? []).map { port in
       let node = port["nodePort"]?.int64 ?? 0
       return "\(port["port"]?.int64 ?? 0)\(node > 0 ? ":\(node)" : "")/"
@@ -58,7 +58,7 @@ extension TableRows {
 
   // MARK: - Endpoints
 
-  private static let endpoints = TableRows([
+  private static let endpoints = TableDefinition([
     .name, .init("Endpoints", "Addresses and ports of the endpoints."), .age,
   ]) { row in
     var texts: [String] = []
@@ -74,10 +74,10 @@ extension TableRows {
         texts += addresses.map { $0.utf8.contains(0x3A) ? "[\($0)]:\(number)" : "\($0):\(number)" }
       }
     }
-    return [row.name, CellPlaceholder.orNone(CellList.text(texts, of: count)), row.age]
+    return [row.name, CellPlaceholder.textOrNone(CellListFormatter.truncatedList(texts, of: count)), row.age]
   }
 
-  private static let endpointSlice = TableRows([
+  private static let endpointSlice = TableDefinition([
     .name, .init("AddressType", "Type of the endpoint addresses."),
     .init("Ports", "Ports of the endpoints."),
     .init("Endpoints", "Addresses of the endpoints."), .age,
@@ -86,20 +86,20 @@ extension TableRows {
       port["port"]?.int64.map { "\($0)" } ?? port["name"]?.string ?? "*"
     }
     let addresses = (row.json["endpoints"]?.array ?? []).flatMap {
-      CellList.strings($0["addresses"])
+      CellListFormatter.strings($0["addresses"])
     }
     func orUnset(_ text: String) -> JSONValue {
       .string(text.isEmpty ? CellPlaceholder.unset : text)
     }
     return [
-      row.name, .string(row.json["addressType"]?.string ?? ""), orUnset(CellList.text(ports)),
-      orUnset(CellList.text(addresses)), row.age,
+      row.name, .string(row.json["addressType"]?.string ?? ""), orUnset(CellListFormatter.truncatedList(ports)),
+      orUnset(CellListFormatter.truncatedList(addresses)), row.age,
     ]
   }
 
   // MARK: - Ingress and policies
 
-  private static let ingress = TableRows([
+  private static let ingress = TableDefinition([
     .name, .init("Class", "The IngressClass."), .init("Hosts", "Host names in the rules."),
     .init("Address", "Addresses that serve the Ingress."),
     .init("Ports", "Ports that serve the Ingress."), .age,
@@ -109,13 +109,13 @@ extension TableRows {
     let hasTLS = !(row.spec?["tls"]?.array ?? []).isEmpty
     return [
       row.name, .string(row.spec?["ingressClassName"]?.string ?? CellPlaceholder.none),
-      .string(hosts.isEmpty ? "*" : CellList.text(hosts)),
-      .string(balancers(row.status).joined(separator: ",")), .string(hasTLS ? "80, 443" : "80"),
+      .string(hosts.isEmpty ? "*" : CellListFormatter.truncatedList(hosts)),
+      .string(loadBalancerAddresses(row.status).joined(separator: ",")), .string(hasTLS ? "80, 443" : "80"),
       row.age,
     ]
   }
 
-  private static let ingressClass = TableRows([
+  private static let ingressClass = TableDefinition([
     .name, .init("Controller", "The controller that implements the class."),
     .init("Parameters", "Reference to the controller's configuration."), .age,
   ]) { row in
@@ -131,7 +131,7 @@ extension TableRows {
     ]
   }
 
-  private static let ipAddress = TableRows([
+  private static let ipAddress = TableDefinition([
     .name, .init("ParentRef", "The object that the address is allocated to."),
   ]) { row in
     let parent = row.spec?["parentRef"]
@@ -141,13 +141,13 @@ extension TableRows {
     return [row.name, .string(([resource] + parts).joined(separator: "/"))]
   }
 
-  private static let networkPolicy = TableRows([
+  private static let networkPolicy = TableDefinition([
     .name, .init("Pod-Selector", "Pods that the policy applies to."), .age,
-  ]) { [$0.name, .string(LabelTerms.text($0.spec?["podSelector"])), $0.age] }
+  ]) { [$0.name, .string(LabelSelectorFormatter.format($0.spec?["podSelector"])), $0.age] }
 
-  private static let serviceCIDR = TableRows([
+  private static let serviceCIDR = TableDefinition([
     .name, .init("CIDRs", "Ranges that cluster IPs are allocated from."), .age,
   ]) { row in
-    [row.name, .string(CellList.strings(row.spec?["cidrs"]).joined(separator: ",")), row.age]
+    [row.name, .string(CellListFormatter.strings(row.spec?["cidrs"]).joined(separator: ",")), row.age]
   }
 }

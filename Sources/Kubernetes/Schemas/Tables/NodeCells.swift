@@ -22,14 +22,14 @@ enum NodeCells {
       return text.isEmpty ? CellPlaceholder.unknown : text
     }
     return [
-      row.name, .string(status(object)), .string(roles(object.meta.labels)), row.age,
+      row.name, .string(statusText(object)), .string(rolesText(object.meta.labels)), row.age,
       .string(info?["kubeletVersion"]?.string ?? ""), .string(address("InternalIP", object)),
       .string(address("ExternalIP", object)), .string(infoField("osImage")),
       .string(infoField("kernelVersion")), .string(infoField("containerRuntimeVersion")),
     ]
   }
 
-  private static func status(_ object: StoredObject) -> String {
+  private static func statusText(_ object: StoredObject) -> String {
     let ready = object.json["status"]?["conditions"]?.array?
       .first { $0["type"]?.string == "Ready" }
     let text: String
@@ -41,7 +41,7 @@ enum NodeCells {
     return text + (object.node?.isUnschedulable == true ? ",SchedulingDisabled" : "")
   }
 
-  private static func roles(_ labels: [String: String]) -> String {
+  private static func rolesText(_ labels: [String: String]) -> String {
     let prefix = "node-role.kubernetes.io/"
     var roles: Set<String> = []
     for (name, value) in labels {

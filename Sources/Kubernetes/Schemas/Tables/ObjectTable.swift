@@ -63,10 +63,10 @@ public struct ObjectTable: Sendable {
   private let makeCells: @Sendable (TableRow) -> [JSONValue]
 
   public init(_ kind: Kind) {
-    self.init(kind, kind.custom.map { TableRows($0.version) } ?? TableRows[kind])
+    self.init(kind, kind.custom.map { TableDefinition($0.version) } ?? TableDefinition[kind])
   }
 
-  private init(_ kind: Kind, _ rows: TableRows) {
+  private init(_ kind: Kind, _ rows: TableDefinition) {
     self.kind = kind
     columns = rows.columns
     makeCells = rows.cells
@@ -76,12 +76,12 @@ public struct ObjectTable: Sendable {
   public static let scale = ObjectTable(
     Kind(
       group: "autoscaling", version: "v1", name: "Scale", plural: "scales", isNamespaced: true),
-    TableRows(
+    TableDefinition(
       [
         .name, .init("Desired", .integer, "Desired number of replicas."),
         .init("Available", .integer, "Current number of replicas."), .age,
       ]
-    ) { [$0.name, $0.spec("replicas"), $0.status("replicas"), $0.age] })
+    ) { [$0.name, $0.specCount("replicas"), $0.statusCount("replicas"), $0.age] })
 
   /// Returns one cell for each column, as in the Table's JSON: strings, numbers and booleans. A
   /// field of the wrong type is shown as missing.
@@ -106,7 +106,7 @@ public struct ObjectTable: Sendable {
 }
 
 /// The columns of one kind, and the function that computes its cells.
-struct TableRows: Sendable {
+struct TableDefinition: Sendable {
   let columns: [ObjectTable.Column]
   let cells: @Sendable (TableRow) -> [JSONValue]
 
@@ -118,9 +118,9 @@ struct TableRows: Sendable {
   }
 
   /// Returns the columns for a kind. A kind without specific columns shows its creation time.
-  static subscript(kind: Kind) -> TableRows { table[kind.directory] ?? plain }
+  static subscript(kind: Kind) -> TableDefinition { table[kind.directory] ?? plain }
 
-  private static let plain = TableRows(
+  private static let plain = TableDefinition(
     [.name, .init("Created At", .date, "When the object was created.")]
   ) { row in
     [row.name, row.json["metadata"]?["creationTimestamp"] ?? .string(CellPlaceholder.unknown)]
@@ -140,25 +140,25 @@ struct TableRow {
 
   var json: JSONObject { object.json }
   var name: JSONValue { .string(object.meta.name) }
-  var age: JSONValue { .string(Age.text(since: object.meta.creationTime, now: now)) }
+  var age: JSONValue { .string(AgeFormatter.text(since: object.meta.creationTime, now: now)) }
 
   var spec: JSONValue? { json["spec"] }
   var status: JSONValue? { json["status"] }
 
-  func spec(_ field: String) -> JSONValue { .number(spec?[field]?.int64 ?? 0) }
+  func specCount(_ field: String) -> JSONValue { .number(spec?[field]?.int64 ?? 0) }
 
-  func status(_ field: String) -> JSONValue { .number(status?[field]?.int64 ?? 0) }
+  func statusCount(_ field: String) -> JSONValue { .number(status?[field]?.int64 ?? 0) }
 
   func condition(_ type: String) -> JSONValue? {
     status?["conditions"]?.array?.first { $0["type"]?.string == type }
   }
 
   /// Returns the age of a timestamp field, or nil if it is not set.
-  func since(_ value: JSONValue?) -> String? {
-    Self.time(value).map { Age.text(since: $0, now: now) }
+  func ageText(_ value: JSONValue?) -> String? {
+    Self.parseTime(value).map { AgeFormatter.text(since: $0, now: now) }
   }
 
-  static func time(_ value: JSONValue?) -> WallTime? {
+  static func parseTime(_ value: JSONValue?) -> WallTime? {
     value?.string.flatMap(WallTime.init(rfc3339:))
   }
 }
@@ -178,16 +178,16 @@ enum CellPlaceholder {
   static let unset = "<unset>"
 
   /// The text, or `<none>` for an empty one.
-  static func orNone(_ text: String?) -> JSONValue {
+  static func textOrNone(_ text: String?) -> JSONValue {
     guard let text, !text.isEmpty else { return .string(none) }
     return .string(text)
   }
 }
 
 /// Formats lists for table cells.
-enum CellList {
+enum CellListFormatter {
   /// The first `max` of `count` elements, and the number of the others: `80,81,82 + 1 more...`
-  static func text(
+  static func truncatedList(
     _ elements: [String], of count: Int? = nil, max: Int = 3, separator: String = ","
   )
     -> String
@@ -199,7 +199,7 @@ enum CellList {
 
   /// Formats labels as sorted terms, such as `a=b,c=d` (labels.FormatLabels), or `<none>` if there
   /// are none.
-  static func labels(_ labels: JSONValue?) -> String {
+  static func formatLabels(_ labels: JSONValue?) -> String {
     let terms = (labels?.object?.members ?? []).map { "\($0.name)=\($0.value.string ?? "")" }
     return terms.isEmpty ? CellPlaceholder.none : terms.sorted().joined(separator: ",")
   }
@@ -208,7 +208,7 @@ enum CellList {
 }
 
 /// Formats ages as kubectl does (apimachinery duration.HumanDuration).
-public enum Age {
+public enum AgeFormatter {
   static func text(since time: WallTime?, now: WallTime) -> String {
     guard let time else { return CellPlaceholder.unknown }
     let (milliseconds, overflow) = now.milliseconds.subtractingReportingOverflow(time.milliseconds)
@@ -222,19 +222,19 @@ public enum Age {
     if seconds < 0 { return "0s" }
     if seconds < 120 { return "\(seconds)s" }
     let minutes = seconds / 60
-    if minutes < 10 { return "\(minutes)m" + part(seconds % 60, "s") }
+    if minutes < 10 { return "\(minutes)m" + unitText(seconds % 60, "s") }
     if minutes < 180 { return "\(minutes)m" }
     let hours = minutes / 60
-    if hours < 8 { return "\(hours)h" + part(minutes % 60, "m") }
+    if hours < 8 { return "\(hours)h" + unitText(minutes % 60, "m") }
     if hours < 48 { return "\(hours)h" }
     let days = hours / 24
-    if hours < 192 { return "\(days)d" + part(hours % 24, "h") }
+    if hours < 192 { return "\(days)d" + unitText(hours % 24, "h") }
     if days < 365 * 2 { return "\(days)d" }
-    if days < 365 * 8 { return "\(days / 365)y" + part(days % 365, "d") }
+    if days < 365 * 8 { return "\(days / 365)y" + unitText(days % 365, "d") }
     return "\(days / 365)y"
   }
 
-  private static func part(_ count: Int64, _ unit: String) -> String {
+  private static func unitText(_ count: Int64, _ unit: String) -> String {
     count == 0 ? "" : "\(count)\(unit)"
   }
 }

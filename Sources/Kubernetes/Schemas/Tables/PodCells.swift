@@ -57,15 +57,15 @@ struct PodCells {
       status?["podIPs"]?[0]?["ip"]?.string ?? status?["podIP"]?.string ?? ""
     return [
       .string(object.meta.name), .string("\(ready)/\(total)"), .string(reason),
-      .string(restartText), .string(Age.text(since: object.meta.creationTime, now: now)),
-      CellPlaceholder.orNone(address), CellPlaceholder.orNone(spec?["nodeName"]?.string),
-      CellPlaceholder.orNone(status?["nominatedNodeName"]?.string), .string(gates),
+      .string(restartText), .string(AgeFormatter.text(since: object.meta.creationTime, now: now)),
+      CellPlaceholder.textOrNone(address), CellPlaceholder.textOrNone(spec?["nodeName"]?.string),
+      CellPlaceholder.textOrNone(status?["nominatedNodeName"]?.string), .string(gates),
     ]
   }
 
   private var restartText: String {
     guard restarts > 0, let lastRestart else { return "\(restarts)" }
-    return "\(restarts) (\(Age.text(since: lastRestart, now: now)) ago)"
+    return "\(restarts) (\(AgeFormatter.text(since: lastRestart, now: now)) ago)"
   }
 
   private var gates: String {
@@ -92,7 +92,7 @@ struct PodCells {
     total += sidecars.count
     for (index, container) in (status?["initContainerStatuses"]?.array ?? []).enumerated() {
       let isSidecar = container["name"]?.string.map(sidecars.contains) ?? false
-      count(container, isSidecar: isSidecar)
+      countRestarts(container, isSidecar: isSidecar)
       let state = container["state"]
       if state?["terminated"]?["exitCode"]?.int64 == 0 { continue }
       if isSidecar, container["started"]?.bool == true {
@@ -113,7 +113,7 @@ struct PodCells {
     }
   }
 
-  private mutating func count(_ container: JSONValue, isSidecar: Bool) {
+  private mutating func countRestarts(_ container: JSONValue, isSidecar: Bool) {
     let restartCount = container["restartCount"]?.int64 ?? 0
     restarts = restarts.addingReportingOverflow(restartCount).partialValue
     lastRestart = Self.later(lastRestart, Self.lastTerminationTime(container))
@@ -128,7 +128,7 @@ struct PodCells {
     var hasRunning = false
     // Iterate in reverse, so that the first container's reason wins.
     for container in (status?["containerStatuses"]?.array ?? []).reversed() {
-      count(container, isSidecar: false)
+      countRestarts(container, isSidecar: false)
       let state = container["state"]
       if let waitingReason = state?["waiting"]?["reason"]?.string, !waitingReason.isEmpty {
         reason = waitingReason

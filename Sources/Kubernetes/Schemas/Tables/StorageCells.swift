@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-extension TableRows {
-  static let storage: [String: TableRows] = [
+extension TableDefinition {
+  static let storage: [String: TableDefinition] = [
     "persistentvolumes": persistentVolume, "persistentvolumeclaims": persistentVolumeClaim,
     "storageclasses": storageClass, "csidrivers": csiDriver, "csinodes": csiNode,
     "volumeattachments": volumeAttachment, "volumeattributesclasses": volumeAttributesClass,
@@ -14,7 +14,7 @@ extension TableRows {
   private static let volumeMode = ObjectTable.Column(
     "VolumeMode", priority: 1, "Whether pods get a file system or a device.")
 
-  private static let persistentVolume = TableRows([
+  private static let persistentVolume = TableDefinition([
     .name, .init("Capacity", "Size of the volume."),
     .init("Access Modes", "How the volume can be mounted."),
     .init("Reclaim Policy", "Action taken when the PVC is deleted."),
@@ -26,17 +26,17 @@ extension TableRows {
       "\($0["namespace"]?.string ?? "")/\($0["name"]?.string ?? "")"
     }
     return [
-      row.name, .string(amount(row.spec?["capacity"]?["storage"])),
+      row.name, .string(quantityText(row.spec?["capacity"]?["storage"])),
       .string(accessModes(row.spec?["accessModes"])),
       .string(row.spec?["persistentVolumeReclaimPolicy"]?.string ?? ""), .string(phase(row)),
-      .string(claim ?? ""), .string(className(row)),
+      .string(claim ?? ""), .string(storageClassName(row)),
       .string(row.spec?["volumeAttributesClassName"]?.string ?? CellPlaceholder.unset),
       .string(row.status?["reason"]?.string ?? ""), row.age,
       .string(row.spec?["volumeMode"]?.string ?? CellPlaceholder.unset),
     ]
   }
 
-  private static let persistentVolumeClaim = TableRows([
+  private static let persistentVolumeClaim = TableDefinition([
     .name, .init("Status", "Phase of the PVC."), .init("Volume", "The bound volume."),
     .init("Capacity", "Size of the bound volume."),
     .init("Access Modes", "How the volume can be mounted."),
@@ -47,8 +47,8 @@ extension TableRows {
     let boundStatus = volume.isEmpty ? nil : row.status
     return [
       row.name, .string(phase(row)), .string(volume),
-      .string(volume.isEmpty ? "" : amount(boundStatus?["capacity"]?["storage"] ?? "0")),
-      .string(accessModes(boundStatus?["accessModes"])), .string(className(row)),
+      .string(volume.isEmpty ? "" : quantityText(boundStatus?["capacity"]?["storage"] ?? "0")),
+      .string(accessModes(boundStatus?["accessModes"])), .string(storageClassName(row)),
       .string(row.spec?["volumeAttributesClassName"]?.string ?? CellPlaceholder.unset), row.age,
       .string(row.spec?["volumeMode"]?.string ?? CellPlaceholder.unset),
     ]
@@ -58,12 +58,12 @@ extension TableRows {
     row.object.meta.isBeingDeleted ? "Terminating" : row.status?["phase"]?.string ?? ""
   }
 
-  private static func className(_ row: TableRow) -> String {
+  private static func storageClassName(_ row: TableRow) -> String {
     row.object.meta.annotations["volume.beta.kubernetes.io/storage-class"]
       ?? row.spec?["storageClassName"]?.string ?? ""
   }
 
-  private static func amount(_ value: JSONValue?) -> String {
+  private static func quantityText(_ value: JSONValue?) -> String {
     Quantity(json: value)?.description ?? ""
   }
 
@@ -74,11 +74,11 @@ extension TableRows {
 
   /// Returns the abbreviated access modes, without duplicates, in Kubernetes' order.
   private static func accessModes(_ modes: JSONValue?) -> String {
-    let modes = CellList.strings(modes)
+    let modes = CellListFormatter.strings(modes)
     return shortModes.filter { modes.contains($0.long) }.map(\.short).joined(separator: ",")
   }
 
-  private static let storageClass = TableRows([
+  private static let storageClass = TableDefinition([
     .name, .init("Provisioner", "The provisioner that creates the volumes."),
     .init("ReclaimPolicy", "Action taken on a volume when its PVC is deleted."),
     .init("VolumeBindingMode", "When PVCs are bound to volumes."),
@@ -96,11 +96,11 @@ extension TableRows {
     ]
   }
 
-  private static let volumeAttributesClass = TableRows([
+  private static let volumeAttributesClass = TableDefinition([
     .name, .init("DriverName", "The CSI driver that applies the attributes."), .age,
   ]) { [$0.name, .string($0.json["driverName"]?.string ?? ""), $0.age] }
 
-  private static let csiDriver = TableRows([
+  private static let csiDriver = TableDefinition([
     .name, .init("AttachRequired", .boolean, "Whether volumes are attached to nodes first."),
     .init("PodInfoOnMount", .boolean, "Whether the driver receives pod information."),
     .init("StorageCapacity", .boolean, "Whether the driver reports storage capacity."),
@@ -108,24 +108,24 @@ extension TableRows {
     .init("RequiresRepublish", .boolean, "Whether volumes are republished periodically."),
     .init("Modes", "Supported volume lifecycle modes."), .age,
   ]) { row in
-    func flag(_ field: String, _ defaultValue: Bool = false) -> JSONValue {
+    func boolCell(_ field: String, _ defaultValue: Bool = false) -> JSONValue {
       .bool(row.spec?[field]?.bool ?? defaultValue)
     }
     let requests = row.spec?["tokenRequests"]?.array
     let audiences = (requests ?? []).map { $0["audience"]?.string ?? "" }
-    let modes = CellList.strings(row.spec?["volumeLifecycleModes"])
+    let modes = CellListFormatter.strings(row.spec?["volumeLifecycleModes"])
     return [
-      row.name, flag("attachRequired", true), flag("podInfoOnMount"), flag("storageCapacity"),
+      row.name, boolCell("attachRequired", true), boolCell("podInfoOnMount"), boolCell("storageCapacity"),
       .string(requests == nil ? CellPlaceholder.unset : audiences.joined(separator: ",")),
-      flag("requiresRepublish"), CellPlaceholder.orNone(modes.joined(separator: ",")), row.age,
+      boolCell("requiresRepublish"), CellPlaceholder.textOrNone(modes.joined(separator: ",")), row.age,
     ]
   }
 
-  private static let csiNode = TableRows([
+  private static let csiNode = TableDefinition([
     .name, .init("Drivers", .integer, "Number of CSI drivers on the node."), .age,
   ]) { [$0.name, .number(Int64($0.spec?["drivers"]?.array?.count ?? 0)), $0.age] }
 
-  private static let volumeAttachment = TableRows([
+  private static let volumeAttachment = TableDefinition([
     .name, .init("Attacher", format: "name", "The driver that attaches the volume."),
     .init("PV", "The volume."), .init("Node", "The node that the volume is attached to."),
     .init("Attached", .boolean, "Whether the volume is attached."), .age,

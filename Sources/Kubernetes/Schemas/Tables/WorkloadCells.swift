@@ -2,9 +2,9 @@ import Base
 import JSON
 import Objects
 
-extension TableRows {
-  static let workloads: [String: TableRows] = [
-    "pods": TableRows(PodCells.columns) { PodCells($0).cells },
+extension TableDefinition {
+  static let workloads: [String: TableDefinition] = [
+    "pods": TableDefinition(PodCells.columns) { PodCells($0).cells },
     "deployments": deployment, "replicasets": replicaSet, "statefulsets": statefulSet,
     "daemonsets": daemonSet, "replicationcontrollers": replicationController,
     "controllerrevisions": controllerRevision, "podtemplates": podTemplate,
@@ -19,42 +19,42 @@ extension TableRows {
   private static let ready = ObjectTable.Column("Ready", .integer, "Number of ready pods.")
   private static let readyOfAll = ObjectTable.Column("Ready", "Ready pods out of the desired pods.")
 
-  private static let deployment = TableRows(
+  private static let deployment = TableDefinition(
     [
       .name, readyOfAll, .init("Up-to-date", "Number of pods with the latest template."),
       .init("Available", "Number of pods that have been ready for minReadySeconds."), .age,
     ] + template
   ) { row in
     [
-      row.name, ratio(row), row.status("updatedReplicas"), row.status("availableReplicas"),
+      row.name, readyReplicasCell(row), row.statusCount("updatedReplicas"), row.statusCount("availableReplicas"),
       row.age,
-    ] + templateCells(row) + [.string(LabelTerms.text(row.spec?["selector"]))]
+    ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
 
-  private static func ratio(_ row: TableRow) -> JSONValue {
+  private static func readyReplicasCell(_ row: TableRow) -> JSONValue {
     let ready = row.status?["readyReplicas"]?.int64 ?? 0
     return .string("\(ready)/\(row.spec?["replicas"]?.int64 ?? 0)")
   }
 
-  private static let replicaSet = TableRows([.name, desired, current, ready, .age] + template) {
-    replicaCells($0) + [.string(LabelTerms.text($0.spec?["selector"]))]
+  private static let replicaSet = TableDefinition([.name, desired, current, ready, .age] + template) {
+    replicaCells($0) + [.string(LabelSelectorFormatter.format($0.spec?["selector"]))]
   }
 
-  private static let replicationController = TableRows(
+  private static let replicationController = TableDefinition(
     [.name, desired, current, ready, .age] + template
-  ) { replicaCells($0) + [.string(CellList.labels($0.spec?["selector"]))] }
+  ) { replicaCells($0) + [.string(CellListFormatter.formatLabels($0.spec?["selector"]))] }
 
   private static func replicaCells(_ row: TableRow) -> [JSONValue] {
     [
-      row.name, row.spec("replicas"), row.status("replicas"), row.status("readyReplicas"), row.age,
+      row.name, row.specCount("replicas"), row.statusCount("replicas"), row.statusCount("readyReplicas"), row.age,
     ] + templateCells(row)
   }
 
-  private static let statefulSet = TableRows([.name, readyOfAll, .age, .containers, .images]) {
-    [$0.name, ratio($0), $0.age] + templateCells($0)
+  private static let statefulSet = TableDefinition([.name, readyOfAll, .age, .containers, .images]) {
+    [$0.name, readyReplicasCell($0), $0.age] + templateCells($0)
   }
 
-  private static let daemonSet = TableRows(
+  private static let daemonSet = TableDefinition(
     [
       .name, desired, current, ready,
       .init("Up-to-date", .integer, "Number of nodes that run the latest template."),
@@ -63,14 +63,14 @@ extension TableRows {
     ] + template
   ) { row in
     [
-      row.name, row.status("desiredNumberScheduled"), row.status("currentNumberScheduled"),
-      row.status("numberReady"), row.status("updatedNumberScheduled"),
-      row.status("numberAvailable"),
-      .string(CellList.labels(row.spec?["template"]?["spec"]?["nodeSelector"])), row.age,
-    ] + templateCells(row) + [.string(LabelTerms.text(row.spec?["selector"]))]
+      row.name, row.statusCount("desiredNumberScheduled"), row.statusCount("currentNumberScheduled"),
+      row.statusCount("numberReady"), row.statusCount("updatedNumberScheduled"),
+      row.statusCount("numberAvailable"),
+      .string(CellListFormatter.formatLabels(row.spec?["template"]?["spec"]?["nodeSelector"])), row.age,
+    ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
 
-  private static let controllerRevision = TableRows([
+  private static let controllerRevision = TableDefinition([
     .name, .init("Controller", "The object that owns the revision."),
     .init("Revision", "The revision number."), .age,
   ]) { row in
@@ -79,35 +79,35 @@ extension TableRows {
       return "\(owner.kind.lowercased())\(group)/\(owner.name)"
     }
     return [
-      row.name, CellPlaceholder.orNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age,
+      row.name, CellPlaceholder.textOrNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age,
     ]
   }
 
-  private static let podTemplate = TableRows([
+  private static let podTemplate = TableDefinition([
     .name, .init("Containers", "Names of the template's containers."),
     .init("Images", "Images of the template's containers."),
     .init("Pod Labels", "Labels of the pods created from the template."),
   ]) { row in
     let template = row.json["template"]
     return [row.name] + containerCells(template?["spec"])
-      + [.string(CellList.labels(template?["metadata"]?["labels"]))]
+      + [.string(CellListFormatter.formatLabels(template?["metadata"]?["labels"]))]
   }
 
-  private static let podDisruptionBudget = TableRows([
+  private static let podDisruptionBudget = TableDefinition([
     .name, .init("Min Available", "Minimum number of available pods."),
     .init("Max Unavailable", "Maximum number of unavailable pods."),
     .init("Allowed Disruptions", .integer, "Number of pods that can be evicted now."), .age,
   ]) { row in
-    func amount(_ field: String) -> JSONValue {
+    func intOrStringCell(_ field: String) -> JSONValue {
       .string(IntOrString(json: row.spec?[field])?.description ?? "N/A")
     }
     return [
-      row.name, amount("minAvailable"), amount("maxUnavailable"),
-      row.status("disruptionsAllowed"), row.age,
+      row.name, intOrStringCell("minAvailable"), intOrStringCell("maxUnavailable"),
+      row.statusCount("disruptionsAllowed"), row.age,
     ]
   }
 
-  private static let horizontalPodAutoscaler = TableRows([
+  private static let horizontalPodAutoscaler = TableDefinition([
     .name, .init("Reference", "The object that is scaled."),
     .init("Targets", "Current and target values of the metrics."),
     .init("MinPods", "Minimum number of pods."), .init("MaxPods", "Maximum number of pods."),
@@ -117,9 +117,9 @@ extension TableRows {
     let minReplicas = row.spec?["minReplicas"]?.int64.map { "\($0)" }
     return [
       row.name, .string("\(target?["kind"]?.string ?? "")/\(target?["name"]?.string ?? "")"),
-      .string(MetricCells.text(row)), .string(minReplicas ?? CellPlaceholder.unset),
-      row.spec("maxReplicas"),
-      row.status("currentReplicas"), row.age,
+      .string(MetricCells.formatMetrics(row)), .string(minReplicas ?? CellPlaceholder.unset),
+      row.specCount("maxReplicas"),
+      row.statusCount("currentReplicas"), row.age,
     ]
   }
 
@@ -137,8 +137,8 @@ extension TableRows {
 }
 
 /// Formats a label selector as text (meta/v1 FormatLabelSelector).
-enum LabelTerms {
-  static func text(_ json: JSONValue?) -> String {
+enum LabelSelectorFormatter {
+  static func format(_ json: JSONValue?) -> String {
     guard let object = json?.object else { return CellPlaceholder.none }
     var terms: [(key: String, text: String)] = []
     for label in object["matchLabels"]?.object?.members ?? [] {
@@ -163,17 +163,17 @@ enum LabelTerms {
 
 /// Formats the metrics of a HorizontalPodAutoscaler: `cpu: 12%/80%`.
 enum MetricCells {
-  static func text(_ row: TableRow) -> String {
+  static func formatMetrics(_ row: TableRow) -> String {
     let metrics = row.spec?["metrics"]?.array ?? []
     guard !metrics.isEmpty else { return CellPlaceholder.none }
     let texts = metrics.enumerated().map { index, metric in
-      text(metric, row.status?["currentMetrics"]?[index])
+      formatMetric(metric, row.status?["currentMetrics"]?[index])
     }
-    return CellList.text(texts, max: 2, separator: ", ")
+    return CellListFormatter.truncatedList(texts, max: 2, separator: ", ")
   }
 
   /// Formats one metric. The status lists the current values in the same order as the spec.
-  private static func text(_ metric: JSONValue, _ measured: JSONValue?) -> String {
+  private static func formatMetric(_ metric: JSONValue, _ measured: JSONValue?) -> String {
     let type = metric["type"]?.string ?? ""
     guard let field = fields[type] else { return "<unknown type>" }
     let target = metric[field]?["target"]
@@ -181,21 +181,21 @@ enum MetricCells {
     let name = metric[field]?["name"]?.string ?? ""
     switch type {
     case "Resource", "ContainerResource":
-      if let average = amount(target?["averageValue"]) {
-        return "\(name): \(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
+      if let average = quantityText(target?["averageValue"]) {
+        return "\(name): \(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
       }
       let percent = { (value: JSONValue?) in value?.int64.map { "\($0)%" } }
       return "\(name): \(percent(current?["averageUtilization"]) ?? CellPlaceholder.unknown)/"
         + (percent(target?["averageUtilization"]) ?? "<auto>")
     case "Pods":
-      return "\(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/"
-        + (amount(target?["averageValue"]) ?? "")
+      return "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/"
+        + (quantityText(target?["averageValue"]) ?? "")
     default:
-      if let average = amount(target?["averageValue"]) {
-        return "\(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
+      if let average = quantityText(target?["averageValue"]) {
+        return "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
       }
       return
-        "\(amount(current?["value"]) ?? CellPlaceholder.unknown)/\(amount(target?["value"]) ?? "")"
+        "\(quantityText(current?["value"]) ?? CellPlaceholder.unknown)/\(quantityText(target?["value"]) ?? "")"
     }
   }
 
@@ -204,7 +204,7 @@ enum MetricCells {
     "Object": "object", "External": "external",
   ]
 
-  private static func amount(_ value: JSONValue?) -> String? {
+  private static func quantityText(_ value: JSONValue?) -> String? {
     Quantity(json: value)?.description
   }
 }

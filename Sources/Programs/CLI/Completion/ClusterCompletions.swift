@@ -32,10 +32,10 @@ struct ClusterCompletions: Sendable {
   }
 
   /// Returns the completed words, or none if the cluster does not respond within a second.
-  func read() -> [String] {
+  func fetchCompletions() -> [String] {
     do {
       switch source {
-      case .images: return try images().filter { $0.hasPrefix(typed) }
+      case .images: return try imageNames().filter { $0.hasPrefix(typed) }
       case .keys(let prefix):
         let declared = ObjectCommand.storeFlags("get", operands: "")
         let values = try ObjectCommand.parse(declared, connection)
@@ -54,9 +54,9 @@ struct ClusterCompletions: Sendable {
       .compactMap { name in flags[name].map { "--\(name)=\($0)" } } + ["--command-timeout=1s"]
   }
 
-  private func images() throws -> [String] {
+  private func imageNames() throws -> [String] {
     let cluster = try ClusterDirectory(flags["dir"] ?? ClusterDirectory.defaultPath)
-    return try ImageDirectory(cluster.images).catalog().images.flatMap(\.tags).sorted()
+    return try ImageDirectory(cluster.images).readCatalog().images.flatMap(\.tags).sorted()
   }
 
   /// Reads one key for each name, so that a directory of a million keys costs no more than one key.
@@ -76,7 +76,7 @@ struct ClusterCompletions: Sendable {
       // Skip names with control characters, which are unsafe for a terminal and cannot be on a
       // line.
       guard let text = String(validating: name, as: UTF8.self),
-        text.unicodeScalars.allSatisfy(GoText.isPrintable)
+        text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
       else { continue }
       names.append(wordPrefix + text)
     }

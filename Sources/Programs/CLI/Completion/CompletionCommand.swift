@@ -33,7 +33,7 @@ extension Command {
         printOutput(candidate.line)
       }
     case .cluster(let names):
-      for name in names.read() { printOutput(name) }
+      for name in names.fetchCompletions() { printOutput(name) }
     }
     return 0
   }

@@ -33,22 +33,22 @@ enum WordCompletion {
   init(after words: ArraySlice<String>, typed: String, in table: CommandTable) {
     guard let first = words.first else {
       let help = Candidate(word: "help", explanation: Help.summary)
-      self = .candidates(Self.verbs(of: table) + [help])
+      self = .candidates(Self.subcommandCandidates(of: table) + [help])
       return
     }
     switch table.find(first)?.syntax {
     case .verbs(let verbs): self.init(after: words.dropFirst(), typed: typed, in: verbs)
     case .arguments(let flags, let operands):
-      self = Self.argument(PartialArguments(words.dropFirst(), flags()), typed: typed, operands)
+      self = Self.completeArgument(PartialArguments(words.dropFirst(), flags()), typed: typed, operands)
     case nil where words == ["help"]:
       let pages = manualPages.filter { table.program == "keelson" && table.find($0.topic) == nil }
       self = .candidates(
-        Self.verbs(of: table) + pages.map { Candidate(word: $0.topic, explanation: $0.title) })
+        Self.subcommandCandidates(of: table) + pages.map { Candidate(word: $0.topic, explanation: $0.title) })
     case nil: self = .candidates([])
     }
   }
 
-  private static func verbs(of table: CommandTable) -> [Candidate] {
+  private static func subcommandCandidates(of table: CommandTable) -> [Candidate] {
     table.visibleRows.map { Candidate(word: $0.name, explanation: $0.summary) }
   }
 
@@ -56,11 +56,11 @@ enum WordCompletion {
     .candidates(words.map { Candidate(word: wordPrefix + $0) })
   }
 
-  private static func argument(
+  private static func completeArgument(
     _ arguments: PartialArguments, typed: String, _ operands: Command.Operands
   ) -> WordCompletion {
     if let flag = arguments.pendingFlag {
-      return value(of: flag, wordPrefix: "", typed, arguments, operands)
+      return completeValue(of: flag, wordPrefix: "", typed, arguments, operands)
     }
     if typed.hasPrefix("-") {
       guard let equals = typed.firstIndex(of: "=") else {
@@ -69,26 +69,26 @@ enum WordCompletion {
       }
       guard let flag = arguments.flag(matching: typed[..<equals]) else { return .candidates([]) }
       let (wordPrefix, rest) = (String(typed[...equals]), String(typed[equals...].dropFirst()))
-      return value(of: flag, wordPrefix: wordPrefix, rest, arguments, operands)
+      return completeValue(of: flag, wordPrefix: wordPrefix, rest, arguments, operands)
     }
     switch operands {
     case .none: return .candidates([])
     case .words(let words): return oneOf(words)
     case .files: return .file
-    case .objects: return object(typed, arguments)
+    case .objects: return completeObject(typed, arguments)
     case .storeKeys: return .cluster(ClusterCompletions(.keys(below: ""), typed: typed, arguments))
     case .images: return .cluster(ClusterCompletions(.images, typed: typed, arguments))
     }
   }
 
-  private static func value(
+  private static func completeValue(
     of flag: FlagSet.Flag, wordPrefix: String, _ typed: String, _ arguments: PartialArguments,
     _ operands: Command.Operands
   ) -> WordCompletion {
     if let words = choices[flag.name] { return oneOf(words, after: wordPrefix) }
     switch (flag.name, flag.kind, operands) {
     case ("namespace", _, _):
-      let namespaces = Collection.objects(.namespace).prefix.text
+      let namespaces = KeyCollection.objects(.namespace).prefix.text
       return .cluster(
         ClusterCompletions(
           .keys(below: namespaces), wordPrefix: wordPrefix, typed: typed, arguments))
@@ -100,25 +100,25 @@ enum WordCompletion {
   }
 
   /// Objects are named as `KIND NAME...` or as `KIND/NAME...`.
-  private static func object(_ typed: String, _ arguments: PartialArguments) -> WordCompletion {
-    func names(of kind: some StringProtocol, wordPrefix: String, typed: String) -> WordCompletion {
+  private static func completeObject(_ typed: String, _ arguments: PartialArguments) -> WordCompletion {
+    func completeNames(of kind: some StringProtocol, wordPrefix: String, typed: String) -> WordCompletion {
       guard let kind = ResourceTable.kubernetes.resource(named: String(kind))?.kind else {
         return .candidates([])
       }
       let namespace = kind.isNamespaced ? (arguments.values["namespace"] ?? "default") + "/" : ""
-      let prefix = Collection.objects(kind).prefix.text + namespace
+      let prefix = KeyCollection.objects(kind).prefix.text + namespace
       return .cluster(
         ClusterCompletions(.keys(below: prefix), wordPrefix: wordPrefix, typed: typed, arguments))
     }
     if let slash = typed.firstIndex(of: "/") {
-      return names(
+      return completeNames(
         of: typed[..<slash], wordPrefix: String(typed[...slash]),
         typed: String(typed[slash...].dropFirst()))
     }
     guard let first = arguments.operands.first else {
       return oneOf(Kind.all.map(\.plural).sorted())
     }
-    guard first.contains(byte: "/") else { return names(of: first, wordPrefix: "", typed: typed) }
+    guard first.contains(byte: "/") else { return completeNames(of: first, wordPrefix: "", typed: typed) }
     return oneOf(Kind.all.map { $0.plural + "/" }.sorted())
   }
 }

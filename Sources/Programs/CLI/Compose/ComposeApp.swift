@@ -6,7 +6,7 @@ import Linux
 extension Command {
   /// Runs `app new DIR` as `compose up` and returns its exit code. Returns nil if DIR has no
   /// compose file, or if `--file` specifies a Dockerfile.
-  static func composeApp(_ values: FlagValues, flags: FlagSet) -> Int32? {
+  static func runAppAsCompose(_ values: FlagValues, flags: FlagSet) -> Int32? {
     guard values.operands.count == 1, let directory = values.operands.first,
       !values.isGiven("file"),
       let file = ProjectLoader.defaultNames.first(where: { Files.exists("\(directory)/\($0)") })

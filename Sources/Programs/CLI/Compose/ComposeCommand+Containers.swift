@@ -8,16 +8,16 @@ extension Command {
     composeRemove, composeCopy,
   ]
 
-  private static let composeExec = composeVerb(
+  private static let composeExec = composeSubcommand(
     "exec", "Run a command in a service's container.", operands: "SERVICE COMMAND [ARG...]"
   ) { flags in
     flags.declareProcessOptions()
-    flags.declareIndex()
+    flags.declareIndexFlag()
   } run: {
     try await $0.exec()
   }
 
-  private static let composeOneOff = composeVerb(
+  private static let composeOneOff = composeSubcommand(
     "run", "Run a command in a new container of a service.", operands: "SERVICE [COMMAND [ARG...]]"
   ) { flags in
     flags.declareProcessOptions()
@@ -33,51 +33,51 @@ extension Command {
     try await $0.runOneOff()
   }
 
-  private static let composeStop = composeVerb("stop", "Stop services, and keep their volumes.") {
+  private static let composeStop = composeSubcommand("stop", "Stop services, and keep their volumes.") {
     $0.declareGracePeriod()
   } run: {
-    try await $0.stop()
+    try await $0.stopServices()
   }
 
-  private static let composeStart = composeVerb("start", "Start stopped services.") { flags in
+  private static let composeStart = composeSubcommand("start", "Start stopped services.") { flags in
     flags.declare("wait", .boolean, help: "exit when all services are running or healthy")
     flags.declareWaitTimeout()
   } run: {
-    try await $0.start()
+    try await $0.startServices()
   }
 
-  private static let composeRestart = composeVerb("restart", "Restart the services' containers.") {
+  private static let composeRestart = composeSubcommand("restart", "Restart the services' containers.") {
     flags in
     flags.declareGracePeriod()
     flags.declare("no-deps", .boolean, help: "do not restart dependent services")
   } run: {
-    try await $0.restart()
+    try await $0.restartServices()
   }
 
-  private static let composeKill = composeVerb(
+  private static let composeKill = composeSubcommand(
     "kill", "Kill the containers, or send them a signal."
   ) {
     $0.declare("signal", letter: "s", .text, default: "SIGKILL", help: "signal to send")
   } run: {
-    try await $0.kill()
+    try await $0.killContainers()
   }
 
-  private static let composeRemove = composeVerb("rm", "Remove stopped services.") { flags in
+  private static let composeRemove = composeSubcommand("rm", "Remove stopped services.") { flags in
     flags.declare("force", letter: "f", .boolean, help: "do not ask for confirmation")
     flags.declare("stop", letter: "s", .boolean, help: "also remove running services")
     flags.declare("volumes", letter: "v", .boolean, help: "also delete their anonymous volumes")
   } run: {
-    try await $0.remove()
+    try await $0.removeStoppedContainers()
   }
 
-  private static let composeCopy = composeVerb(
+  private static let composeCopy = composeSubcommand(
     "cp", "Copy files to or from a container.", operands: "[SERVICE:]SOURCE [SERVICE:]TARGET"
   ) { flags in
-    flags.declareIndex()
+    flags.declareIndexFlag()
     flags.declare("archive", letter: "a", .boolean, help: "keep the owners of the files")
     flags.declare("follow-link", letter: "L", .boolean, help: "follow symbolic links in the source")
   } run: {
-    try await $0.copy()
+    try await $0.copyFiles()
   }
 }
 
@@ -107,15 +107,15 @@ extension FlagSet {
       "skip-docker-socket", .boolean, help: "start services without their mounts of docker.sock")
     declare(
       "volume-size", .text, help: "size of each volume (default: as large as the disk allows)")
-    declareNode()
+    declareNodeFlag()
     declareWaitTimeout()
   }
 
-  mutating func declareNode() {
+  mutating func declareNodeFlag() {
     declare("node", .text, help: "node to run all pods on (default: the node on this host)")
   }
 
-  mutating func declareIndex() {
+  mutating func declareIndexFlag() {
     declare("index", .integer, help: "number of the replica, starting at 1")
   }
 

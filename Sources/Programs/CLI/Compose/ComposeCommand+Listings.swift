@@ -9,20 +9,20 @@ extension Command {
     composeVersion,
   ]
 
-  private static let composeList = composeVerb("ps", "List the project's containers.") { flags in
+  private static let composeList = composeSubcommand("ps", "List the project's containers.") { flags in
     flags.declare(
       "all", letter: "a", .boolean, help: "ignored; exited containers are always listed")
-    flags.declareListing(of: "pod names")
+    flags.declareListingFlags(of: "pod names")
     flags.declare("services", .boolean, help: "print only service names")
     flags.declare(
       "status", .repeated, help: "state to list: created, running, restarting or exited")
     flags.declare("filter", .repeated, help: "the same as --status, written as status=STATE")
     flags.declare("no-trunc", .boolean, help: "ignored; the output is never truncated")
   } run: {
-    try await $0.list()
+    try await $0.listContainers()
   }
 
-  private static let composeLogs = composeVerb("logs", "Print the container logs.") { flags in
+  private static let composeLogs = composeSubcommand("logs", "Print the container logs.") { flags in
     flags.declare(
       "follow", letter: "f", .boolean, help: "stream the logs until all containers have exited")
     flags.declare(
@@ -32,39 +32,39 @@ extension Command {
       "since", .text, help: "show logs since a time (2026-01-02T13:23:37Z) or a duration (42m)")
     flags.declareLogFormat(timestampsLetter: "t")
   } run: {
-    try await $0.logs()
+    try await $0.printLogs()
   }
 
-  private static let composeProjects = composeVerb("ls", "List the running projects.", operands: "")
+  private static let composeProjects = composeSubcommand("ls", "List the running projects.", operands: "")
   { flags in
     flags.declare("all", letter: "a", .boolean, help: "also list stopped projects")
     flags.declare("filter", .repeated, help: "part of the project name, written as name=TEXT")
-    flags.declareListing(of: "project names")
+    flags.declareListingFlags(of: "project names")
   } run: {
     try await $0.listProjects()
   }
 
-  private static let composeTop = composeVerb("top", "List the containers' processes.") { _ in
+  private static let composeTop = composeSubcommand("top", "List the containers' processes.") { _ in
   } run: {
     try await $0.listProcesses()
   }
 
-  private static let composePort = composeVerb(
+  private static let composePort = composeSubcommand(
     "port", "Print the host address of a published port.", operands: "SERVICE PORT"
   ) { flags in
-    flags.declareIndex()
+    flags.declareIndexFlag()
     flags.declare("protocol", .text, default: "tcp", help: "tcp, udp or sctp")
   } run: {
     try await $0.printPort()
   }
 
-  private static let composeImages = composeVerb("images", "List the containers' images.") {
-    $0.declareListing(of: "digests")
+  private static let composeImages = composeSubcommand("images", "List the containers' images.") {
+    $0.declareListingFlags(of: "digests")
   } run: {
     try await $0.listImages()
   }
 
-  private static let composeVersion = composeVerb("version", "Print the version.", operands: "") {
+  private static let composeVersion = composeSubcommand("version", "Print the version.", operands: "") {
     flags in
     flags.declare("short", .boolean, help: "print only the version number")
     flags.declare(
@@ -76,14 +76,14 @@ extension Command {
       "json": (["version": .string(version)] as JSONValue).text(),
     ]
     guard let text = texts[call.values.text("format")] else {
-      throw BadFlag("--format: expected pretty or json")
+      throw InvalidFlagError("--format: expected pretty or json")
     }
     printOutput(call.values.boolean("short") ? version : text)
   }
 }
 
 extension FlagSet {
-  fileprivate mutating func declareListing(of identifiers: String) {
+  fileprivate mutating func declareListingFlags(of identifiers: String) {
     declare("quiet", letter: "q", .boolean, help: "print only \(identifiers)")
     declare("format", .text, default: "table", help: "output format: table, json or a Go template")
   }

@@ -12,9 +12,9 @@ extension Command {
         "events": "`kubectl get events -w -n PROJECT`", "volumes": "`kubectl get pvc -n PROJECT`",
         "watch": "a bind mount, or `up -d --build`", "wait": "`up --exit-code-from SERVICE`",
       ]),
-    name: "compose", arrange: withVerbFirst)
+    name: "compose", arrange: withSubcommandFirst)
 
-  private static let composeUp = composeVerb(
+  private static let composeUp = composeSubcommand(
     "up", "Create or update the services in a Compose file, and start them."
   ) { flags in
     flags.declare(
@@ -42,7 +42,7 @@ extension Command {
     try await $0.up()
   }
 
-  private static let composeDown = composeVerb(
+  private static let composeDown = composeSubcommand(
     "down", "Remove the services and their anonymous volumes."
   ) { flags in
     flags.declare(
@@ -58,43 +58,43 @@ extension Command {
     try await $0.down()
   }
 
-  private static let composePull = composeVerb("pull", "Pull the services' images.") { flags in
+  private static let composePull = composeSubcommand("pull", "Pull the services' images.") { flags in
     flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
     flags.declare("include-deps", .boolean, help: "also pull the images of dependencies")
     flags.declare("ignore-pull-failures", .boolean, help: "continue if an image cannot be pulled")
     flags.declare(
       "ignore-buildable", .boolean, help: "ignored; images that are built are never pulled")
-    flags.declareNode()
+    flags.declareNodeFlag()
   } run: {
-    try await $0.pull()
+    try await $0.pullImages()
   }
 
-  private static let composeBuild = composeVerb("build", "Build the services' images.") { flags in
+  private static let composeBuild = composeSubcommand("build", "Build the services' images.") { flags in
     flags.declareBuildOptions()
     flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
     flags.declare("with-dependencies", .boolean, help: "also build the images of dependencies")
     flags.declare("pull", .boolean, help: "ignored; builds always pull their base images")
   } run: {
-    try await $0.build()
+    try await $0.buildImages()
   }
 
-  private static let composeConfig = composeVerb(
+  private static let composeConfig = composeSubcommand(
     "config", "Validate and print the merged Compose configuration."
   ) { flags in
     flags.declare(
       "quiet", letter: "q", .boolean, help: "only validate the configuration; do not print it")
-    for name in ComposeRun.configLists {
+    for name in ComposeInvocation.configLists {
       flags.declare(name, .boolean, help: "print only the names of the \(name)")
     }
     flags.declare("format", .text, default: "yaml", help: "output format: yaml or json")
   } run: {
-    try $0.config()
+    try $0.printConfig()
   }
 
-  static func composeVerb(
+  static func composeSubcommand(
     _ name: String, _ summary: String, operands: String = "[SERVICE...]",
     declare: @escaping @Sendable (inout FlagSet) -> Void,
-    run: @escaping @Sendable (ComposeRun) async throws -> Void
+    run: @escaping @Sendable (ComposeInvocation) async throws -> Void
   ) -> Command {
     Command(name, summary: summary) {
       var flags = FlagSet(command: "keelson compose \(name)", operands: operands)
@@ -113,14 +113,14 @@ extension Command {
       for name in ["ansi", "progress"] {
         flags.declare(name, .text, help: "ignored; the output is always plain text")
       }
-      flags.declareAPIAccess()
+      flags.declareAPIAccessFlags()
       return flags
     } run: { flags, arguments in
       runCommand(
-        flags, operands.contains("COMMAND") ? endingFlags(flags, in: arguments) : arguments
+        flags, operands.contains("COMMAND") ? insertingFlagTerminator(flags, in: arguments) : arguments
       ) { values in
         runOnEventLoop { loop in
-          try await run(ComposeRun(values: values, loop: loop))
+          try await run(ComposeInvocation(values: values, loop: loop))
           return 0
         }
       }
@@ -128,7 +128,7 @@ extension Command {
   }
 
   /// Inserts `--` before the service, because the flags after it belong to the command.
-  private static func endingFlags(_ flags: FlagSet, in arguments: [String]) -> [String] {
+  private static func insertingFlagTerminator(_ flags: FlagSet, in arguments: [String]) -> [String] {
     guard
       let end = arguments.indices.first(where: {
         (try? flags.parse(Array(arguments[...$0])))?.operands.count == 1
@@ -142,7 +142,7 @@ extension Command {
 
   /// Moves the subcommand to the front. Docker users write the project's flags before it, where
   /// `-f` always means a file.
-  private static func withVerbFirst(_ arguments: [String]) -> [String] {
+  private static func withSubcommandFirst(_ arguments: [String]) -> [String] {
     var rest = arguments[...]
     var flags: [String] = []
     while let word = rest.popFirst() {

@@ -8,18 +8,18 @@ import KubeClientCore
 import Linux
 import Objects
 
-extension ComposeRun {
+extension ComposeInvocation {
   func exec() async throws {
     guard values.operands.count >= 2 else {
-      throw BadFlag("specify a service and a command, as in 'keelson compose exec web sh'")
+      throw InvalidFlagError("specify a service and a command, as in 'keelson compose exec web sh'")
     }
-    let access = try await access()
-    let container = try await running(values.operands[0], by: access)[0]
-    var exec = ContainerControl.Exec(Array(values.operands.dropFirst()))
+    let access = try await makeProjectClient()
+    let container = try await runningContainers(values.operands[0], by: access)[0]
+    var exec = ContainerControl.ExecOptions(Array(values.operands.dropFirst()))
     (exec.user, exec.directory, exec.isDetached) = (
       values.givenText("user"), values.givenText("workdir"), values.boolean("detach")
     )
-    exec.environment = variables(from: environmentVariables())
+    exec.environment = environmentAssignments(from: environmentVariables())
     let command = try RemoteCommand(
       client: access.client, hasInput: hasInput, hasTerminal: hasTerminal)
     Machine.exit(try await command.run(exec.arguments, in: access.path(of: container)))
@@ -27,30 +27,30 @@ extension ComposeRun {
 
   func runOneOff() async throws {
     guard let service = values.operands.first else {
-      throw BadFlag("specify a service, as in 'keelson compose run web sh'")
+      throw InvalidFlagError("specify a service, as in 'keelson compose run web sh'")
     }
     let name =
-      values.givenText("name") ?? "\(service)-run-\(Hex.digits(Machine.randomWord()).prefix(8))"
-    var loader = try loader()
-    var project = try project(
+      values.givenText("name") ?? "\(service)-run-\(Hex.zeroPadded(Machine.randomUInt64()).prefix(8))"
+    var loader = try makeLoader()
+    var project = try loadProject(
       from: &loader, selected: [name], withDependencies: !values.boolean("no-deps")
     ) { document, loader in
       guard document["services"]?[name] == nil else {
-        throw BadFlag("--name: \(name) is the name of a service")
+        throw InvalidFlagError("--name: \(name) is the name of a service")
       }
       try applyCreationFlags(to: &document, loader)
-      try document.addOneOff(named: name, of: service, keepsPorts: values.boolean("service-ports"))
+      try document.addOneOffService(named: name, of: service, keepsPorts: values.boolean("service-ports"))
       document = try loader.overriding(document, with: oneOffSettings(loader)) { $0.name == name }
     }
     project.services[project.services.count - 1].awaitsAttach = !values.boolean("detach")
-    let serviceLabels = [ObjectName.label(name)]
-    guard try await access().workloads(serviceLabels).isEmpty else {
-      throw BadFlag("--name: a container named \(name) already exists")
+    let serviceLabels = [KubernetesNames.dnsLabel(name)]
+    guard try await makeProjectClient().workloads(serviceLabels).isEmpty else {
+      throw InvalidFlagError("--name: a container named \(name) already exists")
     }
-    var (access, start) = try await prepare(translation(of: project, loader), loader)
+    var (access, start) = try await prepareClusterAndImages(translation(of: project, loader), loader)
     start.keepRunningServices()
     let remove: @Sendable () async throws -> Void = { [access] in
-      try await access.silent.down(serviceLabels, withAnonymousVolumes: true)
+      try await access.silent.removeServices(serviceLabels, withAnonymousVolumes: true)
     }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { signal in
       RawTerminal.disable()
@@ -81,23 +81,23 @@ extension ComposeRun {
     let command = try RemoteCommand(
       client: access.client, hasInput: hasInput, hasTerminal: hasTerminal)
     _ = try await command.run([], in: access.path(of: container))
-    return Int32(clamping: try await access.exitCode(of: workload))
+    return Int32(clamping: try await access.waitForExitCode(of: workload))
   }
 
   private func oneOffSettings(_ loader: ProjectLoader) -> JSONValue {
     let hasEntrypoint = values.isGiven("entrypoint")
     let settings = JSONValue.omittingEmpty([
       "entrypoint": hasEntrypoint ? .string(values.text("entrypoint")) : .null,
-      "environment": .texts(variables(from: loader.environment)),
-      "user": .text(values.givenText("user")),
-      "working_dir": .text(values.givenText("workdir")),
-      "volumes": .texts(values.repeated("volume")),
-      "ports": .texts(values.repeated("publish")), "labels": .texts(values.repeated("label")),
+      "environment": .stringArray(environmentAssignments(from: loader.environment)),
+      "user": .optionalString(values.givenText("user")),
+      "working_dir": .optionalString(values.givenText("workdir")),
+      "volumes": .stringArray(values.repeatedValues("volume")),
+      "ports": .stringArray(values.repeatedValues("publish")), "labels": .stringArray(values.repeatedValues("label")),
       "tty": .bool(hasTerminal), "stdin_open": .bool(hasInput),
     ])
     let command = Array(values.operands.dropFirst())
     return command.isEmpty && !hasEntrypoint
-      ? settings : settings.merging(["command": .texts(command)])
+      ? settings : settings.merging(["command": .stringArray(command)])
   }
 
   private var hasInput: Bool { values.boolean("interactive") && !values.boolean("detach") }
@@ -107,16 +107,16 @@ extension ComposeRun {
       && StandardStream.input.isTerminal && StandardStream.output.isTerminal
   }
 
-  private func variables(from environment: [String: String]) -> [String] {
-    values.repeated("env").compactMap { text in
+  private func environmentAssignments(from environment: [String: String]) -> [String] {
+    values.repeatedValues("env").compactMap { text in
       text.contains(byte: "=") ? text : environment[text].map { "\(text)=\($0)" }
     }
   }
 
   /// Returns the service's running containers, or the one that `--index` selects. Throws if there
   /// are none.
-  func running(_ service: String, by access: ProjectClient) async throws -> [Container] {
-    let all = try await access.workloads([ObjectName.label(service)]).flatMap(\.containers).filter {
+  func runningContainers(_ service: String, by access: ProjectClient) async throws -> [Container] {
+    let all = try await access.workloads([KubernetesNames.dnsLabel(service)]).flatMap(\.containers).filter {
       $0.isRunning && !$0.isTerminating
     }
     let index = values.integer("index")

@@ -6,7 +6,7 @@ import Linux
 import Objects
 
 /// `compose cp`. The same two scripts run on this host and in the container.
-extension ComposeRun {
+extension ComposeInvocation {
   /// Writes an archive of `$1/$2`.
   private static let pack = #"cd -- "$1" && exec tar -c$3f - "./$2""#
 
@@ -38,7 +38,7 @@ extension ComposeRun {
     fi
     """#
 
-  func copy() async throws {
+  func copyFiles() async throws {
     let endpoints = values.operands.map { text -> (service: String?, path: String) in
       guard let (service, path) = text.split(atFirst: ":"), !service.contains(byte: "/") else {
         return (nil, text.hasPrefix(bytes: "/") || text == "-" ? text : "./" + text)
@@ -48,11 +48,11 @@ extension ComposeRun {
     guard endpoints.count == 2, endpoints.count(where: { $0.service != nil }) == 1,
       let service = endpoints[0].service ?? endpoints[1].service
     else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "specify one SERVICE:PATH and one local path, as in 'keelson compose cp web:/etc/hosts .'")
     }
-    let access = try await access()
-    let containers = try await running(service, by: access)
+    let access = try await makeProjectClient()
+    let containers = try await runningContainers(service, by: access)
     var parts = endpoints[0].path.split(byte: "/").map(String.init)
     let name = parts.last == ".." ? "." : parts.popLast() ?? "."
     let directory =
@@ -67,11 +67,11 @@ extension ComposeRun {
     // The whole archive is read first, so that a failed transfer replaces nothing.
     let archive = try TemporaryArchive()
     guard endpoints[0].service == nil else {
-      try await archive.receive(packing, in: containers[0], by: access)
-      return try archive.run(endpoints[1].path == "-" ? ["cat"] : unpacking, writes: false)
+      try await archive.receiveFromCommand(packing, in: containers[0], by: access)
+      return try archive.runLocalCommand(endpoints[1].path == "-" ? ["cat"] : unpacking, writes: false)
     }
-    try archive.run(endpoints[0].path == "-" ? ["cat"] : packing, writes: true)
-    for container in containers { try await archive.send(to: unpacking, in: container, by: access) }
+    try archive.runLocalCommand(endpoints[0].path == "-" ? ["cat"] : packing, writes: true)
+    for container in containers { try await archive.sendArchive(to: unpacking, in: container, by: access) }
   }
 }
 
@@ -81,44 +81,44 @@ private final class TemporaryArchive: Sendable {
 
   init() throws {
     let path =
-      "\(Machine.environmentValue("TMPDIR") ?? "/var/tmp")/keelson-cp-\(Hex.digits(Machine.randomWord()))"
+      "\(Machine.environmentValue("TMPDIR") ?? "/var/tmp")/keelson-cp-\(Hex.zeroPadded(Machine.randomUInt64()))"
     file = try Files.open(path, [.write, .create, .exclusive], mode: 0o600)
     try Files.remove(path)
   }
 
-  func run(_ arguments: [String], writes: Bool) throws {
+  func runLocalCommand(_ arguments: [String], writes: Bool) throws {
     let reader = try Files.open(file.procPath, .read)
     var program = ProcessSpecification("/usr/bin/env", arguments)
     program.descriptors = writes ? [0, file.rawValue, 2] : [reader.rawValue, 1, 2]
-    try check(Process.spawn(program).wait().shellCode)
+    try checkExitCode(Process.spawn(program).wait().shellCode)
     try reader.close()
   }
 
-  func receive(_ arguments: [String], in container: Container, by access: ProjectClient)
+  func receiveFromCommand(_ arguments: [String], in container: Container, by access: ProjectClient)
     async throws
   {
     let command = try RemoteCommand(client: access.client, hasInput: false, hasTerminal: false)
     command.output = { [self] bytes throws(Errno) in try file.write(bytes) }
-    try check(
-      await command.run(Self.asRoot(arguments, in: container), in: access.path(of: container)))
+    try checkExitCode(
+      await command.run(Self.rootExecArguments(arguments, in: container), in: access.path(of: container)))
   }
 
-  func send(to arguments: [String], in container: Container, by access: ProjectClient) async throws
+  func sendArchive(to arguments: [String], in container: Container, by access: ProjectClient) async throws
   {
     let command = try RemoteCommand(client: access.client, hasInput: true, hasTerminal: false)
     let reader = try Files.open(file.procPath, .read)
     command.input = { () throws(Errno) in try reader.read(64 << 10) }
-    try check(
-      await command.run(Self.asRoot(arguments, in: container), in: access.path(of: container)))
+    try checkExitCode(
+      await command.run(Self.rootExecArguments(arguments, in: container), in: access.path(of: container)))
   }
 
-  private static func asRoot(_ arguments: [String], in container: Container) -> [String] {
-    var exec = ContainerControl.Exec(arguments)
+  private static func rootExecArguments(_ arguments: [String], in container: Container) -> [String] {
+    var exec = ContainerControl.ExecOptions(arguments)
     exec.user = container.allowsAnyUser ? "0" : nil
     return exec.arguments
   }
 
-  private func check(_ code: Int32) throws {
+  private func checkExitCode(_ code: Int32) throws {
     guard code == 0 else { throw CommandError("the copy failed with exit code \(code)") }
   }
 }

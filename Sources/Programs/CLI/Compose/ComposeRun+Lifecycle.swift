@@ -5,21 +5,21 @@ import DockerCore
 import KubeClientCore
 import Objects
 
-extension ComposeRun {
-  func stop() async throws {
-    let (access, workloads) = try await selection()
+extension ComposeInvocation {
+  func stopServices() async throws {
+    let (access, workloads) = try await selectedWorkloads()
     try warnBeforeStop(of: workloads)
     try await access.stop(workloads)
   }
 
-  func start() async throws {
-    var (access, workloads) = try await selection()
-    access.timeout = try timeout()
+  func startServices() async throws {
+    var (access, workloads) = try await selectedWorkloads()
+    access.timeout = try waitTimeout()
     guard !workloads.isEmpty else {
       throw CommandError("there is no container to start", advice: "run `keelson compose up -d`")
     }
     let all = try await access.workloads()
-    for other in ServiceWorkload.inStartOrder(all).joined().reversed() {
+    for other in ServiceWorkload.groupedByStartOrder(all).joined().reversed() {
       let isNeeded = workloads.contains { $0.dependencies[other.address.name] != nil }
       if isNeeded, !workloads.contains(where: { $0.address == other.address }) {
         workloads.append(other)
@@ -27,12 +27,12 @@ extension ComposeRun {
     }
     try await access.start(workloads, among: all)
     try await access.restartDependents(since: all)
-    for workload in workloads { try workload.checkReplicas() }
+    for workload in workloads { try workload.checkNoExitedReplica() }
     if values.boolean("wait") { try await access.awaitHealth(of: workloads) }
   }
 
-  func restart() async throws {
-    let (access, workloads) = try await selection()
+  func restartServices() async throws {
+    let (access, workloads) = try await selectedWorkloads()
     try warnBeforeStop(of: workloads)
     let before = try await access.workloads()
     try await access.restart(workloads)
@@ -40,9 +40,9 @@ extension ComposeRun {
     try await access.restartDependents(since: before, includingExited: true)
   }
 
-  func kill() async throws {
-    var (access, workloads) = try await selection()
-    var exec = ContainerControl.Exec([])
+  func killContainers() async throws {
+    var (access, workloads) = try await selectedWorkloads()
+    var exec = ContainerControl.ExecOptions([])
     exec.signal = values.text("signal").uppercased()
     if ["SIGKILL", "KILL", "9"].contains(exec.signal) {
       access.graceSeconds = 0
@@ -55,37 +55,37 @@ extension ComposeRun {
     }
   }
 
-  func remove() async throws {
-    let (access, workloads) = try await selection(withOneOffs: true)
+  func removeStoppedContainers() async throws {
+    let (access, workloads) = try await selectedWorkloads(withOneOffs: true)
     let removed = workloads.filter { !$0.isActive || values.boolean("stop") }
     guard !removed.isEmpty else { return printError("No stopped containers") }
     if !values.boolean("force") {
       let volumes = values.boolean("volumes") ? " with their anonymous volumes" : ""
-      try confirm(
+      try requireConfirmation(
         "this command", which: "removes " + removed.map(\.name).joined(separator: ", ") + volumes,
         flag: "--force")
     }
-    try await access.down(
+    try await access.removeServices(
       removed.map(\.address.name), withAnonymousVolumes: values.boolean("volumes"))
   }
 
   /// Warns about the containers that lose their files, which they would keep in Docker.
   private func warnBeforeStop(of workloads: [ServiceWorkload]) throws {
-    for workload in workloads { try workload.checkVolumes() }
+    for workload in workloads { try workload.checkStopPreservesVolumes() }
     for workload in workloads where workload.isActive && !workload.keepsFiles {
       printError("warning: \(workload.name) keeps only the files in volumes and bind mounts")
     }
   }
 
   /// Returns the workloads of the named services, or else of those that the files declare.
-  private func selection(withOneOffs: Bool = false) async throws -> (
+  private func selectedWorkloads(withOneOffs: Bool = false) async throws -> (
     ProjectClient, [ServiceWorkload]
   ) {
-    var loader = try loader()
-    let access = try await writeAccess(to: loader.projectName())
+    var loader = try makeLoader()
+    let access = try await makeClientForWriting(to: loader.projectName())
     let (workloads, declared) = (
       try await access.workloads(services),
-      try loader.declarations()?.services.map(ObjectName.label)
+      try loader.declarations()?.services.map(KubernetesNames.dnsLabel)
     )
     for name in services
     where declared?.contains(name) != true

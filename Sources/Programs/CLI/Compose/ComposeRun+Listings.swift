@@ -7,16 +7,16 @@ import KubeClient
 import KubeClientCore
 import Linux
 
-extension ComposeRun {
-  func list() async throws {
-    let states = try values.repeated("status") + filters(on: "status")
+extension ComposeInvocation {
+  func listContainers() async throws {
+    let states = try values.repeatedValues("status") + filterValues(on: "status")
     guard
       states.allSatisfy(
         ["created", "running", "restarting", "exited", "paused", "removing", "dead"].contains)
     else {
-      throw BadFlag("--status: expected created, running, restarting or exited")
+      throw InvalidFlagError("--status: expected created, running, restarting or exited")
     }
-    let rows = try await containerRows(of: services, by: access()).filter {
+    let rows = try await containerRows(of: services, by: makeProjectClient()).filter {
       states.isEmpty || states.contains($0["State"]?.string ?? "")
     }
     if values.boolean("services") { return printDistinct("Service", of: rows) }
@@ -25,7 +25,7 @@ extension ComposeRun {
     let lines =
       try values.text("format") == "json"
       ? rows.map { $0.text() }
-      : Listing(Container.listColumns, objects: rows).lines(format: values.text("format"))
+      : DockerTable(Container.listColumns, objects: rows).lines(format: values.text("format"))
     for line in lines { printOutput(line) }
   }
 
@@ -33,7 +33,7 @@ extension ComposeRun {
     let published = try await access.services()
     return try await access.workloads(services).flatMap { workload in
       (workload.containers + workload.stoppedContainers).map {
-        $0.listFields(of: workload, services: published, at: Machine.wallTime())
+        $0.composePSFields(of: workload, services: published, at: Machine.wallTime())
       }
     }
   }
@@ -46,14 +46,14 @@ extension ComposeRun {
       TextTable.indented.text([Container.listColumns.map(\.value)] + rows), terminator: "")
   }
 
-  func logs() async throws {
-    let access = try await access()
-    var logs = logs(of: services, by: access)
+  func printLogs() async throws {
+    let access = try await makeProjectClient()
+    var logs = makeProjectLogs(of: services, by: access)
     logs.tailLines = UInt32(values.text("tail")).map { Int($0) }
     guard logs.tailLines != nil || values.text("tail") == "all" else {
-      throw BadFlag("--tail: expected a number of lines, or \"all\"")
+      throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
     }
-    logs.sinceTime = try values.givenText("since").map(Command.time(since:))?.rfc3339
+    logs.sinceTime = try values.givenText("since").map(Command.parseTime(since:))?.rfc3339
     let workloads = try await access.workloads(services)
     guard !workloads.isEmpty else {
       throw CommandError(
@@ -66,7 +66,7 @@ extension ComposeRun {
     if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
   }
 
-  func logs(of services: [String], by access: ProjectClient) -> ProjectLogs {
+  func makeProjectLogs(of services: [String], by access: ProjectClient) -> ProjectLogs {
     var logs = ProjectLogs(of: services, by: access, output: printLogLine)
     logs.showsTimes = values.boolean("timestamps")
     if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
@@ -74,7 +74,7 @@ extension ComposeRun {
   }
 
   func listProjects() async throws {
-    let (client, parts) = (try values.apiClient(loop: loop), try filters(on: "name"))
+    let (client, parts) = (try values.apiClient(loop: loop), try filterValues(on: "name"))
     // Every service has a Service for its name.
     let found = try await client.list(
       "/api/v1/services?labelSelector=\(ComposeMetadata.project),!\(SwarmMetadata.managed)")
@@ -93,22 +93,22 @@ extension ComposeRun {
         "Status": .string(counts.sorted(by: <).map { "\($0)(\($1))" }.joined(separator: ", ")),
       ])
     }
-    try show(rows, ["Name": "NAME", "Status": "STATUS"], identifier: "Name")
+    try printRows(rows, ["Name": "NAME", "Status": "STATUS"], identifier: "Name")
   }
 
   func listImages() async throws {
-    let containers = try await access().workloads(services).flatMap {
+    let containers = try await makeProjectClient().workloads(services).flatMap {
       $0.containers + $0.stoppedContainers
     }
-    try show(containers.map(\.imageFields), Container.imageColumns, identifier: "ID")
+    try printRows(containers.map(\.imageFields), Container.imageColumns, identifier: "ID")
   }
 
   func printPort() async throws {
     guard values.operands.count == 2, let number = Int64(values.operands[1]) else {
-      throw BadFlag("specify a service and its container port, as in 'keelson compose port web 80'")
+      throw InvalidFlagError("specify a service and its container port, as in 'keelson compose port web 80'")
     }
-    let (access, transport) = (try await access(), values.text("protocol").lowercased())
-    let ports = try await running(values.operands[0], by: access)[0].ports(access.services())
+    let (access, transport) = (try await makeProjectClient(), values.text("protocol").lowercased())
+    let ports = try await runningContainers(values.operands[0], by: access)[0].publishedPorts(access.services())
     guard let port = ports.first(where: { ($0.target, $0.transport) == (number, transport) }) else {
       throw CommandError("\(values.operands[0]) does not publish the port \(number)/\(transport)")
     }
@@ -124,7 +124,7 @@ extension ComposeRun {
         echo "$user $pid $parent $(tr '\0\n' '  ' <$pid/cmdline)"
       done 2>&-
       """#
-    let access = try await access()
+    let access = try await makeProjectClient()
     var rows = [["SERVICE", "#", "UID", "PID", "PPID", "CMD"]]
     var failure: (any Error)?
     for workload in try await access.workloads(services) {
@@ -144,19 +144,19 @@ extension ComposeRun {
     if let failure { throw failure }
   }
 
-  private func filters(on key: String) throws -> [String] {
-    try values.repeated("filter").map {
+  private func filterValues(on key: String) throws -> [String] {
+    try values.repeatedValues("filter").map {
       guard let value = $0.removingPrefix(key + "=") else {
-        throw BadFlag("--filter: expected \(key)=VALUE")
+        throw InvalidFlagError("--filter: expected \(key)=VALUE")
       }
       return value
     }
   }
 
-  private func show(_ rows: [JSONValue], _ columns: Listing.Columns, identifier: String) throws {
+  private func printRows(_ rows: [JSONValue], _ columns: DockerTable.Columns, identifier: String) throws {
     if values.boolean("quiet") { return printDistinct(identifier, of: rows) }
     if values.text("format") == "json" { return printOutput(JSONValue.array(rows).text()) }
-    for line in try Listing(columns, objects: rows).lines(format: values.text("format")) {
+    for line in try DockerTable(columns, objects: rows).lines(format: values.text("format")) {
       printOutput(line)
     }
   }

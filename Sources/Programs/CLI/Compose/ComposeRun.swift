@@ -11,20 +11,20 @@ import Linux
 
 /// One invocation of a `keelson compose` subcommand, with access to its files, its cluster and the
 /// terminal.
-struct ComposeRun: Sendable {
+struct ComposeInvocation: Sendable {
   let values: FlagValues
   let loop: EventLoop
 
-  var services: [String] { values.operands.map(ObjectName.label) }
+  var services: [String] { values.operands.map(KubernetesNames.dnsLabel) }
 
   func down() async throws {
-    var loader = try loader()
-    let access = try await writeAccess(to: loader.projectName())
+    var loader = try makeLoader()
+    let access = try await makeClientForWriting(to: loader.projectName())
     guard ["", "local", "all"].contains(values.text("rmi")) else {
-      throw BadFlag("--rmi: expected local or all")
+      throw InvalidFlagError("--rmi: expected local or all")
     }
-    guard services.isEmpty else { return try await access.down(services) }
-    try await access.down(
+    guard services.isEmpty else { return try await access.removeServices(services) }
+    try await access.removeProjectObjects(
       loader.declarations(), withVolumes: values.boolean("volumes"),
       withOrphans: values.boolean("remove-orphans"))
     if values.boolean("volumes") || values.isGiven("rmi") { try await access.removeBuildCache() }
@@ -33,19 +33,19 @@ struct ComposeRun: Sendable {
     }
   }
 
-  func build() async throws {
-    var loader = try loader()
-    let project = try project(from: &loader, withDependencies: values.boolean("with-dependencies"))
+  func buildImages() async throws {
+    var loader = try makeLoader()
+    let project = try loadProject(from: &loader, withDependencies: values.boolean("with-dependencies"))
     { document, _ in _ = try document.removeDockerSocket() }
     try report(loader.warnings + project.findings)
     guard project.services.contains(where: { $0.build != nil }) else {
       return printOutput("Nothing to build: no service has a `build` section.")
     }
-    let access = try await writeAccess(to: project.writtenName)
-    try await access.createNamespace(for: Translation(project))
+    let access = try await makeClientForWriting(to: project.writtenName)
+    try await access.createNamespace(for: ProjectTranslation(project))
     var options = ProjectClient.BuildOptions(environment: loader.environment)
     (options.arguments, options.ignoresCache) = (
-      try values.assignments("build-arg"), values.boolean("no-cache")
+      try values.parseAssignments("build-arg"), values.boolean("no-cache")
     )
     _ = try await (values.boolean("quiet") ? access.silent : access).build(
       project, .all, options: options
@@ -54,34 +54,34 @@ struct ComposeRun: Sendable {
     }
   }
 
-  func pull() async throws {
-    var loader = try loader()
-    var translation = Translation(
-      try project(from: &loader, withDependencies: values.boolean("include-deps")))
+  func pullImages() async throws {
+    var loader = try makeLoader()
+    var translation = ProjectTranslation(
+      try loadProject(from: &loader, withDependencies: values.boolean("include-deps")))
     try report(loader.warnings)
-    let access = try await writeAccess(to: translation.project.writtenName)
+    let access = try await makeClientForWriting(to: translation.project.writtenName)
     translation.node = try await access.node(named: values.givenText("node"))
     try await access.createNamespace(for: translation)
-    try await (values.boolean("quiet") ? access.silent : access).pull(
+    try await (values.boolean("quiet") ? access.silent : access).pullImages(
       translation, ignoresFailures: values.boolean("ignore-pull-failures"))
   }
 
   static let configLists = ["services", "volumes", "images", "profiles"]
 
-  func config() throws {
+  func printConfig() throws {
     let format = values.text("format")
     guard ["yaml", "json"].contains(format) else {
-      throw BadFlag("--format: expected yaml or json")
+      throw InvalidFlagError("--format: expected yaml or json")
     }
-    var loader = try loader()
-    let project = try project(from: &loader)
+    var loader = try makeLoader()
+    let project = try loadProject(from: &loader)
     if let list = Self.configLists.first(where: values.boolean) {
       let profiles = (project.document["services"]?.members ?? []).flatMap {
         $0.json.at("profiles").elements
       }
       let names: [String: [String]] = [
         "services": project.services.map(\.name),
-        "images": project.services.map(Translation(project).image),
+        "images": project.services.map(ProjectTranslation(project).image),
         "volumes": project.document["volumes"]?.members.map(\.name) ?? [],
         "profiles": Set(profiles.compactMap(\.string)).sorted(),
       ]
@@ -92,17 +92,17 @@ struct ComposeRun: Sendable {
     try report(loader.warnings + project.findings + project.swarmOnlyFindings)
   }
 
-  func loader() throws -> ProjectLoader {
+  func makeLoader() throws -> ProjectLoader {
     var loader = try ProjectLoader.forCurrentProcess()
-    loader.files = values.repeated("file")
-    loader.environmentFiles = values.repeated("env-file")
-    loader.profiles = values.list("profile")
+    loader.files = values.repeatedValues("file")
+    loader.environmentFiles = values.repeatedValues("env-file")
+    loader.profiles = values.listValue("profile")
     loader.name = values.givenText("project-name")
     loader.projectDirectory = values.givenText("project-directory")
     return loader
   }
 
-  func project(
+  func loadProject(
     from loader: inout ProjectLoader, selected: [String]? = nil, withDependencies: Bool = true,
     edit: (inout ComposeField, ProjectLoader) throws -> Void = { _, _ in }
   ) throws -> Project {
@@ -122,26 +122,26 @@ struct ComposeRun: Sendable {
     }
   }
 
-  func access(to name: String? = nil) async throws -> ProjectClient {
-    var loader = try loader()
+  func makeProjectClient(to name: String? = nil) async throws -> ProjectClient {
+    var loader = try makeLoader()
     let name = try name ?? loader.projectName()
     var access = ProjectClient(
-      try values.apiClient(loop: loop), name: ObjectName.label(name)
+      try values.apiClient(loop: loop), name: KubernetesNames.dnsLabel(name)
     ) { printError($0) }
     access.buildLog = { try? StandardStream.error.write(Bytes($0 + "\n")) }
     if values.isGiven("timeout") {
       guard let seconds = UInt32(exactly: values.integer("timeout")) else {
-        throw BadFlag("--timeout: expected a number of seconds")
+        throw InvalidFlagError("--timeout: expected a number of seconds")
       }
       access.graceSeconds = Int(seconds)
     }
-    try await access.checkOwner(is: name.lowercased())
+    try await access.checkNamespaceOwner(is: name.lowercased())
     return access
   }
 
   /// Rejects the name of a stack, whose objects and volumes have the same labels as a project's.
-  func writeAccess(to name: String) async throws -> ProjectClient {
-    let access = try await access(to: name)
+  func makeClientForWriting(to name: String) async throws -> ProjectClient {
+    let access = try await makeProjectClient(to: name)
     let address = ObjectAddress("v1", "Namespace", name: access.name)
     let namespace = try await access.client.get(address.path)
     guard namespace?["metadata"]?["labels"]?[SwarmMetadata.managed]?.string == nil else {

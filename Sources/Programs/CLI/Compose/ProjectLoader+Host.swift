@@ -12,7 +12,7 @@ extension ProjectLoader {
     return ProjectLoader(directory: try resolvedDirectory("."), environment: environmentVariables())
     {
       if $0.hasSuffix("/-") {
-        input = try input ?? ManifestFiles.standardInput()
+        input = try input ?? ManifestFiles.readStandardInput()
         return input
       }
       // A directory named .env is a Python virtual environment, not a file with variables.

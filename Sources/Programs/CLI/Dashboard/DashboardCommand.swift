@@ -12,12 +12,12 @@ extension Command {
     summary: "Print a single-use sign-in link for the web dashboard."
   ) {
     var flags = FlagSet(command: "keelson dashboard")
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
-        try await printLink(from: values.apiClient(loop: loop))
+        try await printDashboardLink(from: values.apiClient(loop: loop))
         return 0
       }
     }
@@ -25,7 +25,7 @@ extension Command {
 }
 
 /// Only the link goes to standard output, so that `xdg-open "$(keelson dashboard)"` works.
-private func printLink(from client: APIClient) async throws {
+private func printDashboardLink(from client: APIClient) async throws {
   let server = client.context.server
   let notServed = CommandError(
     "the API server at \(server.authority) does not serve the dashboard",

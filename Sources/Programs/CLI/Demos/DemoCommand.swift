@@ -11,7 +11,7 @@ extension Command {
     "demo", summary: "Run a short demo of a Kubernetes feature on the local cluster.",
     operands: .words(Demonstration.all.map(\.name))
   ) {
-    var flags = FlagSet.ofCluster("keelson demo", operands: "[NAME]")
+    var flags = FlagSet.forClusterCommand("keelson demo", operands: "[NAME]")
     flags.declare(
       "keep", .boolean, help: "keep the demo's namespace afterwards so that you can inspect it")
     return flags
@@ -23,13 +23,13 @@ extension Command {
           TextTable.indented.text(Demonstration.all.map { [$0.name, $0.summary] }), terminator: "")
         return 0
       }
-      return runOnEventLoop { try await DemoRun(values: values, loop: $0).run() }
+      return runOnEventLoop { try await DemoRunner(values: values, loop: $0).run() }
     }
   }
 }
 
 /// Runs a demo on this host's cluster: it provides the image and the output, and handles signals.
-private struct DemoRun: Sendable {
+private struct DemoRunner: Sendable {
   let values: FlagValues
   let loop: EventLoop
 
@@ -46,16 +46,16 @@ private struct DemoRun: Sendable {
     }
     let outcome = await task.result
     if case .failure(let error) = outcome, !task.isCancelled { printError("Error: \(error)") }
-    try await session.close(keeping: values.boolean("keep"))
+    try await session.cleanUp(keeping: values.boolean("keep"))
     if task.isCancelled { return Self.interruptedCode }
     return if case .success = outcome { 0 } else { 1 }
   }
 
-  private func selectedDemo() throws(BadFlag) -> Demonstration {
+  private func selectedDemo() throws(InvalidFlagError) -> Demonstration {
     let name = try values.optionalOperand()
     if let found = Demonstration.all.first(where: { $0.name == name }) { return found }
     let names = Demonstration.all.map(\.name).joined(separator: ", ")
-    throw BadFlag("unknown demo \"\(name)\"; choose one of \(names)")
+    throw InvalidFlagError("unknown demo \"\(name)\"; choose one of \(names)")
   }
 
   private func makeSession(for demonstration: Demonstration) async throws -> DemoSession {
@@ -66,7 +66,7 @@ private struct DemoRun: Sendable {
     }
     let client = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
     let nodes = try DemoNodes(await client.list("/api/v1/nodes")) {
-      Files.exists(directory.node($0))
+      Files.exists(directory.nodePath($0))
     }
     if nodes.runContainers {
       try buildImage(in: directory)
@@ -78,16 +78,16 @@ private struct DemoRun: Sendable {
     }
     return DemoSession(for: demonstration, on: nodes, client: client) { line in
       // If the reader has exited, as with `| head`, the demo continues so that it cleans up.
-      try? StandardStream.output.write(escaped(line + "\n"))
+      try? StandardStream.output.write(escapingControlCharacters(line + "\n"))
     }
   }
 
   private func buildImage(in directory: ClusterDirectory) throws {
-    guard let busybox = Process.find("busybox", path: Machine.environmentValue("PATH") ?? "") else {
+    guard let busybox = Process.findExecutable("busybox", path: Machine.environmentValue("PATH") ?? "") else {
       throw CommandError(
         "cannot build the demo image: busybox was not found in PATH",
         advice: "install it with: apt-get install busybox-static")
     }
-    try ImageDirectory(directory.images).build(ImageReference(DemoNodes.image), fromHost: [busybox])
+    try ImageDirectory(directory.images).buildImage(ImageReference(DemoNodes.image), fromHost: [busybox])
   }
 }

@@ -37,7 +37,7 @@ struct DemoPod {
     return (["pod \(name) is \(summary.phase.rawValue)"] + causes).joined(separator: ": ")
   }
 
-  func variable(_ name: String) -> String? {
+  func environmentVariable(_ name: String) -> String? {
     let variables = json["spec"]?["containers"]?[0]?["env"]?.array ?? []
     return variables.first { $0["name"]?.string == name }?["value"]?.string
   }

@@ -31,7 +31,7 @@ extension DemoSession {
     let pods = try await watchPods(of: app, for: "\(count) ready pods of \(app)") {
       $0.count == count && $0.allSatisfy(\.isReady)
     }
-    observe("\(count) of \(count) ready: \(pods.placement)")
+    printObservation("\(count) of \(count) ready: \(pods.placement)")
     return pods
   }
 
@@ -42,17 +42,17 @@ extension DemoSession {
   )
     async throws -> JSONValue
   {
-    try await watch(target(kind, name), for: expectation, until: { $0.contains(where: condition) })[
+    try await watch(watchPath(kind, name), for: expectation, until: { $0.contains(where: condition) })[
       0]
   }
 
-  func awaitAbsence(_ kind: Kind, _ name: String) async throws {
+  func awaitDeletion(_ kind: Kind, _ name: String) async throws {
     try await watch(
-      target(kind, name), for: "the deletion of \(kind.name) \(name)", until: \.isEmpty)
+      watchPath(kind, name), for: "the deletion of \(kind.name) \(name)", until: \.isEmpty)
   }
 
   /// Waits for a pod to terminate, and returns the lines of its log. Throws if the pod failed.
-  func output(of name: String) async throws -> [String] {
+  func awaitOutput(of name: String) async throws -> [String] {
     let pod = try await watch(.pod, name, for: "pod \(name) to complete") { DemoPod($0).isTerminal }
     let response = try await client.send("GET", "\(path(of: .pod))/\(name)/log")
     guard response.status == .ok else {
@@ -66,11 +66,11 @@ extension DemoSession {
 
   /// Waits for a pod to terminate, and prints its output. Throws if that is not the expected line.
   func expectOutput(_ expected: String, of name: String) async throws {
-    let text = try await output(of: name).joined(separator: " ")
-    try observe("\(name) wrote \"\(text)\"", expecting: "\"\(expected)\"", text == expected)
+    let text = try await awaitOutput(of: name).joined(separator: " ")
+    try checkObservation("\(name) wrote \"\(text)\"", expecting: "\"\(expected)\"", text == expected)
   }
 
-  private func target(_ kind: Kind, _ name: String) -> String {
+  private func watchPath(_ kind: Kind, _ name: String) -> String {
     "\(path(of: kind))?fieldSelector=metadata.name%3D\(name)"
   }
 

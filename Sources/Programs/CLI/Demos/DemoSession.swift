@@ -23,11 +23,11 @@ public struct DemoSession: Sendable {
     self.nodes = nodes
     self.client = client
     self.output = output
-    namespace = "demo-\(demonstration.name)-\(String(Machine.randomWord(), radix: 36).suffix(6))"
+    namespace = "demo-\(demonstration.name)-\(String(Machine.randomUInt64(), radix: 36).suffix(6))"
   }
 
-  func open() async throws {
-    announce(
+  func createNamespace() async throws {
+    printStep(
       "The demo creates its own namespace. All commands below run in that namespace.",
       "create namespace \(namespace)")
     let labels: JSONValue = ["keelson.dev/demo": .string(demonstration)]
@@ -47,34 +47,34 @@ public struct DemoSession: Sendable {
   }
 
   /// Deletes the objects that the run created and waits for their deletion, unless `keeping`.
-  public func close(keeping: Bool) async throws {
+  public func cleanUp(keeping: Bool) async throws {
     let deletion = "delete namespace \(namespace)"
-    guard !keeping else { return announce("The namespace was kept. To delete it, run:", deletion) }
-    announce("Cleaning up.", deletion)
+    guard !keeping else { return printStep("The namespace was kept. To delete it, run:", deletion) }
+    printStep("Cleaning up.", deletion)
     try await delete(.namespace, namespace)
     try await delete(.priorityClass, namespace)
-    try await awaitAbsence(.namespace, namespace)
-    observe("the namespace was deleted")
+    try await awaitDeletion(.namespace, namespace)
+    printObservation("the namespace was deleted")
   }
 
   // MARK: - Output
 
   /// Prints a step, with the equivalent kubectl commands.
-  func announce(_ sentence: String, _ commands: String..., program: String = "kubectl") {
+  func printStep(_ sentence: String, _ commands: String..., program: String = "kubectl") {
     output("\n" + sentence)
     for command in commands { output("  $ \(program) \(command)") }
   }
 
   /// Prints an observation, with the time since the run started.
-  func observe(_ observation: String) {
+  func printObservation(_ observation: String) {
     let tenths = (Machine.now() - startTime).milliseconds / 100
     output("\(tenths < 100 ? "   " : "  ")\(tenths / 10).\(tenths % 10) s  \(observation)")
   }
 
   /// Prints an observation, or throws if it is not the expected one.
-  func observe(_ observation: String, expecting expectation: String, _ isMet: Bool) throws {
+  func checkObservation(_ observation: String, expecting expectation: String, _ isMet: Bool) throws {
     guard isMet else { throw DemoFailure("expected \(expectation), but \(observation)") }
-    observe(observation)
+    printObservation(observation)
   }
 
   // MARK: - API requests
@@ -85,7 +85,7 @@ public struct DemoSession: Sendable {
     var object = fields.object ?? JSONObject()
     object["apiVersion"] = .string(kind.apiVersion)
     object["kind"] = .string(kind.name)
-    object.edit("metadata") { $0["name"] = .string(name) }
+    object.editMember("metadata") { $0["name"] = .string(name) }
     return try await client.create(.object(object), in: path(of: kind))
   }
 

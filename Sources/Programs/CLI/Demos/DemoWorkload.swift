@@ -14,7 +14,7 @@ struct DemoWorkload {
   static let idleScript = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"
 
   /// Mounts a volume, whose source has the same form as in a pod spec.
-  mutating func mount(_ sourceKind: String, _ source: JSONValue, at path: String) {
+  mutating func mountVolume(_ sourceKind: String, _ source: JSONValue, at path: String) {
     spec["volumes"] = [["name": "files", sourceKind: source]]
     container["volumeMounts"] = [["name": "files", "mountPath": .string(path)]]
   }
@@ -26,22 +26,22 @@ extension DemoSession {
   func deploy(_ workload: DemoWorkload, replicas: Int64) async throws {
     let spec: JSONValue = [
       "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(workload.name)]],
-      "template": template(of: workload),
+      "template": podTemplate(of: workload),
     ]
     try await create(.deployment, workload.name, ["spec": spec])
   }
 
-  func run(_ workload: DemoWorkload) async throws {
-    try await create(.pod, workload.name, template(of: workload, restartPolicy: "Never"))
+  func createPod(_ workload: DemoWorkload) async throws {
+    try await create(.pod, workload.name, podTemplate(of: workload, restartPolicy: "Never"))
   }
 
   /// Returns kubectl's arguments for `deploy`.
-  func command(toDeploy workload: DemoWorkload, replicas: Int) -> String {
-    "create deployment \(workload.name) --replicas=\(replicas) \(program(of: workload))"
+  func kubectlArguments(toDeploy workload: DemoWorkload, replicas: Int) -> String {
+    "create deployment \(workload.name) --replicas=\(replicas) \(imageAndScriptArguments(of: workload))"
   }
 
   /// Returns kubectl's arguments for the image and the script, with the idle loop shown as `sleep`.
-  func program(of workload: DemoWorkload) -> String {
+  func imageAndScriptArguments(of workload: DemoWorkload) -> String {
     guard workload.script.hasSuffix(DemoWorkload.idleScript) else {
       return "--image=\(image) -- sh -c '\(workload.script)'"
     }
@@ -49,13 +49,13 @@ extension DemoSession {
     return "--image=\(image) -- " + (start.isEmpty ? "sleep 3600" : "sh -c '\(start)sleep 3600'")
   }
 
-  func template(of workload: DemoWorkload, restartPolicy: JSONValue = "Always") -> JSONValue {
+  func podTemplate(of workload: DemoWorkload, restartPolicy: JSONValue = "Always") -> JSONValue {
     var container = workload.container
     container["name"] = "main"
     container["image"] = .string(image)
     container["imagePullPolicy"] = "Never"
     container["command"] = ["sh", "-c", .string(workload.script)]
-    container.edit("resources") {
+    container.editMember("resources") {
       $0["requests"] = ["cpu": .string("\(workload.cpuMillicores)m"), "memory": "4Mi"]
     }
     var spec = workload.spec

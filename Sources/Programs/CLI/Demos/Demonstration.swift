@@ -15,7 +15,7 @@ public struct Demonstration: Sendable {
   /// Runs the demo. Throws if the cluster does not behave as described, or if the task is
   /// cancelled. Close the session afterwards in either case.
   public func run(on session: DemoSession) async throws {
-    try await session.open()
+    try await session.createNamespace()
     try await script(session)
   }
 }

@@ -18,7 +18,7 @@ enum Help {
     }
     guard let last = arguments.last, helpFlags.contains(last) else { return nil }
     let path = Keelson.commands.resolve(arguments.dropLast())
-    return path.count == arguments.count - 1 ? describe(path) : nil
+    return path.count == arguments.count - 1 ? printCommandHelp(path) : nil
   }
 
   private static func run(_ arguments: [String]) -> Int32 {
@@ -27,31 +27,31 @@ enum Help {
     flags.declare(
       "search", letter: "s", .text, help: "search the manual and the commands for these words")
     return runCommand(flags, arguments) { values in
-      if values.isGiven("search") { return search([values.text("search")] + values.operands) }
+      if values.isGiven("search") { return printSearchResults([values.text("search")] + values.operands) }
       if values.boolean("all") || values.operands == ["manual"] {
         printOutput(HelpIndex.complete, terminator: "")
       } else if values.operands.isEmpty {
         printOutput(HelpIndex.overview, terminator: "")
       } else {
-        return show(values.operands)
+        return printHelp(values.operands)
       }
       return 0
     }
   }
 
   /// Prints the help of a command, and then the page of the same name.
-  private static func show(_ words: [String]) -> Int32 {
+  private static func printHelp(_ words: [String]) -> Int32 {
     let path = Keelson.commands.resolve(words[...])
     let topic = words.joined(separator: "-").lowercased()
     let page = manualPages.first { $0.topic == topic || $0.aliases.contains(topic) }
     let isCommand = path.count == words.count
-    guard isCommand || page != nil else { return reject(words, topic: topic) }
-    let code = isCommand ? describe(path) : 0
+    guard isCommand || page != nil else { return reportUnknownTopic(words, topic: topic) }
+    let code = isCommand ? printCommandHelp(path) : 0
     if let page { printOutput((isCommand ? "\n" : "") + page.text, terminator: "") }
     return code
   }
 
-  private static func describe(_ path: [Command]) -> Int32 {
+  private static func printCommandHelp(_ path: [Command]) -> Int32 {
     guard let command = path.last else { return 0 }
     // A table prints its own summary.
     if case .arguments = command.syntax { printOutput(command.summary + "\n") }
@@ -64,10 +64,10 @@ enum Help {
     return code
   }
 
-  private static func reject(_ words: [String], topic: String) -> Int32 {
+  private static func reportUnknownTopic(_ words: [String], topic: String) -> Int32 {
     let names =
       Keelson.listedCommands.rows.map(\.name) + manualPages.flatMap { [$0.topic] + $0.aliases }
-    let guess = Spelling.nearest(to: topic, among: names).map { "; did you mean \"\($0)\"?" }
+    let guess = SpellingSuggester.nearest(to: topic, among: names).map { "; did you mean \"\($0)\"?" }
     let phrase = words.joined(separator: " ")
     printError("no command or manual page is named \"\(phrase)\"\(guess ?? "")")
     printError(
@@ -75,7 +75,7 @@ enum Help {
     return 2
   }
 
-  private static func search(_ words: [String]) -> Int32 {
+  private static func printSearchResults(_ words: [String]) -> Int32 {
     let search = HelpSearch(words)
     guard !search.isEmpty else {
       printError("--search: expected a word, as in 'keelson help --search backup'")
@@ -85,11 +85,11 @@ enum Help {
       HelpSearch.Document(name: $0.topic, aliases: $0.aliases, title: $0.title, text: $0.text)
     }
     let sections = [
-      search.report("Manual pages", pages) { "keelson help \($0)" },
-      search.report("Commands", documents(of: Keelson.listedCommands)) { "keelson \($0)" },
+      search.formatResults("Manual pages", pages) { "keelson help \($0)" },
+      search.formatResults("Commands", searchDocuments(of: Keelson.listedCommands)) { "keelson \($0)" },
     ].compactMap { $0 }
     guard !sections.isEmpty else {
-      let guess = search.correction(in: pages).map { "; did you mean \"\($0)\"?" } ?? ""
+      let guess = search.correctedQuery(in: pages).map { "; did you mean \"\($0)\"?" } ?? ""
       printError("no manual page or command mentions \"\(words.joined(separator: " "))\"\(guess)")
       return 1
     }
@@ -97,13 +97,13 @@ enum Help {
     return 0
   }
 
-  private static func documents(of table: CommandTable, prefix: String = "") -> [HelpSearch
+  private static func searchDocuments(of table: CommandTable, prefix: String = "") -> [HelpSearch
     .Document]
   {
     table.visibleRows.flatMap { command -> [HelpSearch.Document] in
       let name = prefix + command.name
       switch command.syntax {
-      case .verbs(let table): return documents(of: table, prefix: name + " ")
+      case .verbs(let table): return searchDocuments(of: table, prefix: name + " ")
       case .arguments(let flags, _):
         let examples = (CommandExamples.byCommand[name] ?? [:]).map {
           "keelson \($0.key) # \($0.value)"

@@ -27,12 +27,12 @@ enum HelpIndex {
   /// The output of `keelson help --all`.
   static var complete: String {
     let manual = chapters.map { first in
-      list(
+      formatSection(
         "Manual, \(first.chapter)",
         manualPages.filter { $0.chapter == first.chapter }.map { [$0.topic, $0.title] })
     }
-    return heading + list("Commands", Keelson.listedCommands.rows.map(\.listEntry))
-      + list("Internal commands", CommandGroup.internalCommands.map(\.listEntry)) + manual.joined()
+    return heading + formatSection("Commands", Keelson.listedCommands.rows.map(\.listEntry))
+      + formatSection("Internal commands", CommandGroup.internalCommands.map(\.listEntry)) + manual.joined()
   }
 
   private static let heading = "\(Help.productSummary)\n\nUsage: keelson <command> [flags]\n"
@@ -42,7 +42,7 @@ enum HelpIndex {
     return manualPages.filter { seen.insert($0.chapter).inserted }
   }
 
-  private static func list(_ title: String, _ rows: [[String]]) -> String {
+  private static func formatSection(_ title: String, _ rows: [[String]]) -> String {
     "\n\(title):\n" + TextTable.indented.text(rows)
   }
 }

@@ -7,7 +7,7 @@ extension Command {
   static let history = Command(
     "history", summary: "Show what changed in the cluster, and who changed it.", operands: .objects
   ) {
-    var flags = FlagSet.ofHistory("history", operands: "[KIND | KIND/NAME]")
+    var flags = FlagSet.historyFlags("history", operands: "[KIND | KIND/NAME]")
     flags.declare("since", .text, help: "show changes after this point: \(HistoryQuery.pointHelp)")
     flags.declare("until", .text, help: "show changes up to this point")
     flags.declare("user", .text, help: "show only the changes by this user")
@@ -27,9 +27,9 @@ extension Command {
         var query = try HistoryQuery(values, passing: filters, loop: loop)
         if values.boolean("purge") {
           guard query.isOfOneObject, !filters.contains(where: values.isGiven) else {
-            throw BadFlag("--purge erases the whole history of one object; specify only KIND/NAME")
+            throw InvalidFlagError("--purge erases the whole history of one object; specify only KIND/NAME")
           }
-          return try await purge(query, values)
+          return try await purgeHistory(query, values)
         }
         let isOverview =
           values.operands.isEmpty
@@ -39,7 +39,7 @@ extension Command {
         }
         let showsFields = values.isGiven("diff") ? values.boolean("diff") : query.isOfOneObject
         try values.show(
-          .changes(
+          .changesReport(
             await query.send(.changes), showsObjects: !query.isOfOneObject, showsFields: showsFields
           ),
           ifEmpty: "No changes found among the objects that you may read.")
@@ -51,7 +51,7 @@ extension Command {
   static let diff = Command(
     "diff", summary: "Compare the cluster's objects at two points in time.", operands: .objects
   ) {
-    var flags = FlagSet.ofHistory("diff", operands: "[KIND | KIND/NAME] --from POINT")
+    var flags = FlagSet.historyFlags("diff", operands: "[KIND | KIND/NAME] --from POINT")
     flags.declare("from", .text, help: "the earlier point: \(HistoryQuery.pointHelp)")
     flags.declare("to", .text, help: "the later point (default: now)")
     return flags
@@ -59,13 +59,13 @@ extension Command {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         guard values.isGiven("from") else {
-          throw BadFlag(
+          throw InvalidFlagError(
             "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'"
           )
         }
         let query = try HistoryQuery(values, passing: ["from", "to"], loop: loop)
         try values.show(
-          .differences(await query.send(.diff)),
+          .diffReport(await query.send(.diff)),
           ifEmpty: "No differences among the objects that you may read.")
         return 0
       }
@@ -75,21 +75,21 @@ extension Command {
   static let blame = Command(
     "blame", summary: "Show who last changed each field of an object.", operands: .objects
   ) {
-    .ofHistory("blame", operands: "KIND/NAME")
+    .historyFlags("blame", operands: "KIND/NAME")
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         let query = try HistoryQuery(values, passing: [], loop: loop)
-        try values.show(.blame(await query.send(.blame)), ifEmpty: "The object has no fields.")
+        try values.show(.blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
         return 0
       }
     }
   }
 
-  private static func purge(_ query: HistoryQuery, _ values: FlagValues) async throws -> Int32 {
+  private static func purgeHistory(_ query: HistoryQuery, _ values: FlagValues) async throws -> Int32 {
     let name = values.operands.joined(separator: "/")
     if !values.boolean("yes") {
-      try confirm("the purge", which: "permanently erases the earlier versions of \(name)")
+      try requireConfirmation("the purge", which: "permanently erases the earlier versions of \(name)")
     }
     _ = try await query.send(.purge)
     printOutput("Purged the history of \(name).")

@@ -18,7 +18,7 @@ struct HistoryQuery: Sendable {
 
   /// Converts a local time, such as `20:30` or `2026-12-31 20:30`, because the server may have
   /// another time zone. Returns any other point unchanged.
-  static func point(_ text: String) throws -> String {
+  static func normalizedTimeArgument(_ text: String) throws -> String {
     let shape = String(
       decoding: text.utf8.map { "0123456789".utf8.contains($0) ? UInt8(ascii: "0") : $0 },
       as: UTF8.self)
@@ -26,7 +26,7 @@ struct HistoryQuery: Sendable {
     else { return text }
     guard let output = try Process.output(of: "/bin/date", ["-d", text, "+%s"]),
       let seconds = output.text.removingSuffix("\n").flatMap({ Int64($0) })
-    else { throw BadFlag("\(text) is not a valid local time") }
+    else { throw InvalidFlagError("\(text) is not a valid local time") }
     return WallTime(milliseconds: seconds * 1000).rfc3339
   }
 
@@ -54,21 +54,21 @@ extension HistoryQuery {
   init(_ values: FlagValues, passing flags: [String], loop: EventLoop) throws {
     let words = values.operands.flatMap { $0.split(byte: "/", omittingEmptySubsequences: false) }
     guard words.count <= 2, !words.contains("") else {
-      throw BadFlag("expected KIND or one KIND/NAME, such as deployment/web")
+      throw InvalidFlagError("expected KIND or one KIND/NAME, such as deployment/web")
     }
     client = try values.historyClient(loop: loop)
     for flag in flags + ["namespace"] where values.isGiven(flag) {
       // An unset shell variable must not widen an undo.
-      guard let text = values.givenText(flag) else { throw BadFlag("--\(flag) must not be empty") }
+      guard let text = values.givenText(flag) else { throw InvalidFlagError("--\(flag) must not be empty") }
       parameters[flag] =
-        ["since", "until", "from", "to"].contains(flag) ? try Self.point(text) : text
+        ["since", "until", "from", "to"].contains(flag) ? try Self.normalizedTimeArgument(text) : text
     }
     parameters["resource"] = words.first.map(String.init)
     parameters["name"] = words.dropFirst().first.map(String.init)
     if values.boolean("all-namespaces"), isOfOneObject || values.isGiven("namespace") {
-      throw BadFlag("-A cannot be combined with -n or with the name of an object")
+      throw InvalidFlagError("-A cannot be combined with -n or with the name of an object")
     }
-    if isOfOneObject { parameters["namespace"] = values.reportedNamespace(of: client) }
+    if isOfOneObject { parameters["namespace"] = values.selectedNamespace(of: client) }
   }
 }
 
@@ -80,14 +80,14 @@ extension FlagValues {
 
 extension FlagSet {
   /// Returns the flags that `history`, `diff`, `blame` and `undo` share.
-  static func ofHistory(_ command: String, operands: String) -> FlagSet {
+  static func historyFlags(_ command: String, operands: String) -> FlagSet {
     var flags = FlagSet(command: "keelson \(command)", operands: operands)
     flags.declare(
       "namespace", letter: "n", .text,
       help: "namespace (default: for KIND/NAME, that of the kubeconfig context; otherwise all)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "select objects in all namespaces")
     flags.declareReportOutput()
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   }
 }

@@ -9,20 +9,20 @@ import ReconcilerKit
 import Registry
 
 /// Finds the last change by a user before an object started to fail, for `keelson why`.
-struct LastChange {
+struct LastChangeFinder {
   let objects: any ObjectClient
   let client: APIClient
 
   private static let objectsMax = 32
 
   /// Searches the object, the owners of its first failing pod, and that pod's configuration.
-  func find(for object: StoredObject) async throws -> JSONValue? {
+  func findLastChange(for object: StoredObject) async throws -> JSONValue? {
     let pod = try await firstFailingPod(of: object)
-    var related = try await withOwners(object)
+    var related = try await keysIncludingOwners(object)
     if let pod {
       let namespace = pod.meta.namespace
       related +=
-        try await withOwners(pod) + PodSources.allKeys(of: CoreV1.Pod(pod).spec, in: namespace)
+        try await keysIncludingOwners(pod) + PodConfigSources.allSourceKeys(of: CoreV1.Pod(pod).spec, in: namespace)
       related +=
         pod.pod?.claims.map { ObjectKey(.persistentVolumeClaim, namespace: namespace, name: $0) }
         ?? []
@@ -36,7 +36,7 @@ struct LastChange {
     }
     var query = HistoryQuery(client: client, parameters: ["limit": "10", "controllers": "false"])
     // Timestamps in a status are rounded down to seconds.
-    query.parameters["until"] = pod.map { Self.onset(of: $0).adding(seconds: 1).rfc3339 }
+    query.parameters["until"] = pod.map { Self.failureStartTime(of: $0).adding(seconds: 1).rfc3339 }
     var (found, seen) = ([JSONValue](), Set<ObjectKey>())
     for key in related.prefix(Self.objectsMax) where seen.insert(key).inserted {
       query.parameters.merge([
@@ -54,7 +54,7 @@ struct LastChange {
     return found.max { $0["revision"]?.int64 ?? 0 < $1["revision"]?.int64 ?? 0 }
   }
 
-  private static func onset(of pod: StoredObject) -> WallTime {
+  private static func failureStartTime(of pod: StoredObject) -> WallTime {
     pod.pod?.readySince ?? pod.meta.creationTime ?? WallTime(milliseconds: 0)
   }
 
@@ -66,7 +66,7 @@ struct LastChange {
     return try await objects.objects(.pod, in: object.meta.namespace).filter {
       selector.matches($0.meta.labels) && $0.pod?.isReady == false && $0.pod?.phase != .succeeded
         && !$0.meta.isBeingDeleted
-    }.min { Self.onset(of: $0) < Self.onset(of: $1) }
+    }.min { Self.failureStartTime(of: $0) < Self.failureStartTime(of: $1) }
   }
 
   /// Returns the workloads that a Service selects. A deleted one usually had the Service's name.
@@ -82,12 +82,12 @@ struct LastChange {
     return keys
   }
 
-  private func withOwners(_ object: StoredObject) async throws -> [ObjectKey] {
+  private func keysIncludingOwners(_ object: StoredObject) async throws -> [ObjectKey] {
     var (keys, next) = ([ObjectKey](), Optional(object))
     while keys.count < 4, let current = next.take(), let key = current.objectKey {
       keys.append(key)
       if let owner = current.meta.controller,
-        let kind = Kind.stored(apiVersion: owner.apiVersion, name: owner.kind)
+        let kind = Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind)
       {
         next = try await objects.object(ObjectKey(kind, namespace: key.namespace, name: owner.name))
       }

@@ -9,18 +9,18 @@ import KubeClientCore
 import Objects
 
 /// Prints earlier versions of objects, for `keelson get --at`.
-struct PastListing {
+struct HistoricalObjectListing {
   let values: FlagValues
 
   func run(on loop: EventLoop) async throws -> Int32 {
     for flag in ["watch", "endpoints", "show-managed-fields"] where values.isGiven(flag) {
-      throw BadFlag("--\(flag) cannot be combined with --at")
+      throw InvalidFlagError("--\(flag) cannot be combined with --at")
     }
-    guard let point = values.givenText("at") else { throw BadFlag("--at must not be empty") }
-    let (selector, targets) = (try CommandKit.selector(values.text("selector")), try targets())
+    guard let point = values.givenText("at") else { throw InvalidFlagError("--at must not be empty") }
+    let (selector, targets) = (try CommandKit.parseLabelSelector(values.text("selector")), try targets())
     var query = HistoryQuery(
       client: try values.historyClient(loop: loop),
-      parameters: ["at": try HistoryQuery.point(point)])
+      parameters: ["at": try HistoryQuery.normalizedTimeArgument(point)])
     if !values.boolean("all-namespaces") {
       query.parameters["namespace"] =
         values.isGiven("namespace") ? values.text("namespace") : query.client.context.namespace
@@ -31,10 +31,10 @@ struct PastListing {
       do {
         let response = try await query.send(.objects)
         // A duration would mean a later point in the next request.
-        query.parameters["at"] = response.text("revision")
+        query.parameters["at"] = response.memberText("revision")
         items += response.at("items").elements
-        for warning in response.texts("warnings") {
-          printError(CommandReport.line("Warning: \(warning)."))
+        for warning in response.stringArrayMember("warnings") {
+          printError(CommandReport.singleLine("Warning: \(warning)."))
         }
       } catch let failure as APIFailure
         where failure.status == 404 && values.boolean("ignore-not-found")
@@ -43,12 +43,12 @@ struct PastListing {
     items.removeAll {
       selector?.matches(ObjectMeta(of: $0["content"]?.object ?? JSONObject()).labels) == false
     }
-    try show(items, isOne: targets.count == 1 && query.isOfOneObject)
+    try printItems(items, isOne: targets.count == 1 && query.isOfOneObject)
     return 0
   }
 
   private func targets() throws -> [(resource: String, name: String?)] {
-    let usage = BadFlag(
+    let usage = InvalidFlagError(
       "expected KIND[,KIND...], KIND NAME... or KIND/NAME...; names cannot be combined with -A")
     guard let first = values.operands.first else { throw usage }
     if values.operands.count == 1, !first.contains(byte: "/") {
@@ -69,21 +69,21 @@ struct PastListing {
     }
   }
 
-  private func show(_ items: [JSONValue], isOne: Bool) throws {
+  private func printItems(_ items: [JSONValue], isOne: Bool) throws {
     switch values.text("output") {
     case "json", "yaml":
-      ObjectListing.show(
+      ObjectListing.printDocuments(
         items.map { $0.at("content").sorted }, isOne: isOne, asYAML: values.text("output") == "yaml"
       )
-    case "name": for item in items { printOutput(CommandReport.line(item.text("object"))) }
+    case "name": for item in items { printOutput(CommandReport.singleLine(item.memberText("object"))) }
     case "", "wide":
       if items.isEmpty, !values.boolean("ignore-not-found") { printError("No resources found.") }
       printOutput(
-        CommandReport.versions(
+        CommandReport.formatVersions(
           items, showsNamespaces: values.boolean("all-namespaces"),
           showsHeading: !values.boolean("no-headers")),
         terminator: "")
-    case let other: throw BadFlag("--output: expected wide, json, yaml or name, not \"\(other)\"")
+    case let other: throw InvalidFlagError("--output: expected wide, json, yaml or name, not \"\(other)\"")
     }
   }
 }

@@ -16,7 +16,7 @@ struct UndoClient {
   let log: @Sendable (String) -> Void
 
   /// Returns the first plan, once the deletions that it reverts have finished.
-  func prepare() async throws -> UndoPlan {
+  func prepareFirstPlan() async throws -> UndoPlan {
     var plan = try await requestPlan(after: nil, withForecast: true)
     if let first = plan.terminating.first { log("Waiting for a deletion to finish: \(first)") }
     let deadline = Machine.now() + options.timeout
@@ -34,10 +34,10 @@ struct UndoClient {
 
   /// Throws if the plan has conflicts, or a write that the user is not authorized for. Returns the
   /// updates and deletions that admission rejects in a dry run.
-  func check(_ plan: UndoPlan) async throws -> [String] {
+  func validatePlan(_ plan: UndoPlan) async throws -> [String] {
     if !options.isForced, let conflict = plan.conflicts.first {
       throw CommandError(
-        CommandReport.line(
+        CommandReport.singleLine(
           "the undo would lose data or a later change: \(conflict); nothing was changed"),
         advice: "select fewer changes, or add --force to accept every conflict in the preview")
     }
@@ -69,11 +69,11 @@ struct UndoClient {
       do {
         switch run.handle(event, now: Machine.now()) {
         case .write(let step, let userAgent):
-          try await write(step, as: userAgent)
+          try await applyStep(step, as: userAgent)
           event = .written
         case .requestPlan(let delay, let reasons):
           if let reason = reasons.first, logged.insert(reason).inserted {
-            log(CommandReport.line("Waiting for \(reason)"))
+            log(CommandReport.singleLine("Waiting for \(reason)"))
           }
           try await query.client.loop.sleep(for: delay)
           event = .planned(try await requestPlan(after: approved, withForecast: false))
@@ -101,11 +101,11 @@ struct UndoClient {
     return plan
   }
 
-  private func write(_ step: UndoStep, as userAgent: String) async throws(APIFailure) {
+  private func applyStep(_ step: UndoStep, as userAgent: String) async throws(APIFailure) {
     var client = query.client
     client.userAgent = userAgent
     try await send(step, by: client, isDryRun: false)
-    log(CommandReport.line("\(step.title) \(step.action.rawValue)d"))
+    log(CommandReport.singleLine("\(step.title) \(step.action.rawValue)d"))
     guard let managers = step.managedFields else { return }
     do {
       try await client.patch(step.path, merging: ["metadata": ["managedFields": managers]])
@@ -125,7 +125,7 @@ struct UndoClient {
     // The options in the body of a DELETE replace those in the query.
     let body =
       isDryRun && step.action == .delete ? step.body.merging(["dryRun": ["All"]]) : step.body
-    try await client.call(
+    try await client.sendJSON(
       method, path + (isDryRun ? "?dryRun=All" : ""), sending: body, as: "application/json")
   }
 }

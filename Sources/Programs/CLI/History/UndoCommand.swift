@@ -9,7 +9,7 @@ extension Command {
   static let undo = Command(
     "undo", summary: "Revert changes, and restore deleted objects.", operands: .objects
   ) {
-    var flags = FlagSet.ofHistory("undo", operands: "[KIND | KIND/NAME]")
+    var flags = FlagSet.historyFlags("undo", operands: "[KIND | KIND/NAME]")
     flags.declare(
       "since", .text, help: "revert all changes after this point: \(HistoryQuery.pointHelp)")
     flags.declare("user", .text, help: "revert only the changes by this user")
@@ -34,7 +34,7 @@ extension Command {
     try checkUndoFlags(values)
     let query = try HistoryQuery(values, passing: ["since", "user", "revision", "id"], loop: loop)
     guard query.isOfOneObject || ["since", "revision", "id"].contains(where: values.isGiven) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "specify what to undo: KIND/NAME, --since, --revision or --id; see 'keelson help undo'")
     }
     let isJSON = values.text("output") == "json"
@@ -43,38 +43,38 @@ extension Command {
     client.options.isForced = values.boolean("force")
     client.options.waitsUntilReady = values.boolean("wait")
     client.options.timeout = values.duration("timeout")
-    let plan = try await client.prepare()
+    let plan = try await client.prepareFirstPlan()
     let count = Set((plan.steps + plan.deferred).map(\.path)).count
     if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
-    printOutput(isJSON ? plan.preview.text(.indented) : CommandReport.undo(plan.preview))
-    let rejections = try await client.check(plan)
+    printOutput(isJSON ? plan.preview.text(.indented) : CommandReport.formatUndoPreview(plan.preview))
+    let rejections = try await client.validatePlan(plan)
     for rejection in rejections {
-      printError(CommandReport.line("Refused in a dry run: \(rejection)"))
+      printError(CommandReport.singleLine("Refused in a dry run: \(rejection)"))
     }
     if values.boolean("dry-run") || count == 0 && !plan.problems.isEmpty {
       return plan.problems.isEmpty && rejections.isEmpty && !plan.predictsFailure ? 0 : 1
     }
     if count > 0, !values.boolean("yes") {
-      try confirm("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
+      try requireConfirmation("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
     let failures = try await client.perform(plan)
-    for failure in failures { printError(CommandReport.line("Not undone: \(failure)")) }
+    for failure in failures { printError(CommandReport.singleLine("Not undone: \(failure)")) }
     return failures.isEmpty ? 0 : 1
   }
 
-  private static func checkUndoFlags(_ values: FlagValues) throws(BadFlag) {
+  private static func checkUndoFlags(_ values: FlagValues) throws(InvalidFlagError) {
     guard ["", "json"].contains(values.text("output")) else {
-      throw BadFlag("--output: expected json")
+      throw InvalidFlagError("--output: expected json")
     }
     let given = ["revision", "id", "since", "user"].filter(values.isGiven)
     if given.count > 1, given[0] != "since" {
-      throw BadFlag("--\(given[0]) cannot be combined with --\(given[1])")
+      throw InvalidFlagError("--\(given[0]) cannot be combined with --\(given[1])")
     }
     let isScoped =
       ["namespace", "user"].contains(where: values.isGiven) || values.boolean("all-namespaces")
       || values.operands.joined(separator: "/").contains(byte: "/")
     guard isScoped || !values.isGiven("since") else {
-      throw BadFlag("--since needs KIND/NAME, -n or --user; for the whole cluster, add -A")
+      throw InvalidFlagError("--since needs KIND/NAME, -n or --user; for the whole cluster, add -A")
     }
   }
 }

@@ -14,16 +14,16 @@ extension Command {
     name: "image")
 
   private static let imagePull = Command("pull", summary: "Pull images from their registries.") {
-    ImageVerb.flags("pull", operands: "NAME...")
+    ImageSubcommand.makeFlags("pull", operands: "NAME...")
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, cluster in
+    ImageSubcommand.run(flags, arguments, operandsMin: 1) { values, images, cluster in
       let access = try ClusterPlan.read(cluster)?.registryAccess(in: cluster)
       let settings = try RegistrySettings.read(cluster.registriesFile, cluster: access)
       for name in try values.operands.map(ImageReference.init) {
         do {
           let image = try images.pull(
             name, settings: settings, secrets: PullSecrets([]), observer: ProgressBars().show)
-          announce("Pulled", image)
+          printImageAction("Pulled", image)
         } catch {
           throw ImageError.host(action: "pull \(name)", reason: "\(error)")
         }
@@ -35,17 +35,17 @@ extension Command {
     "build", summary: "Build an image from local executables and their shared libraries.",
     operands: .files
   ) {
-    var flags = ImageVerb.flags("build", operands: "NAME --from-host PROGRAM...")
+    var flags = ImageSubcommand.makeFlags("build", operands: "NAME --from-host PROGRAM...")
     flags.declare(
       "from-host", .boolean,
       help:
         "required flag: copy the PROGRAM arguments from this host into the image")
     return flags
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in
-      guard values.boolean("from-host") else { throw ImageVerb.UsageError() }
+    ImageSubcommand.run(flags, arguments, operandsMin: 2) { values, images, _ in
+      guard values.boolean("from-host") else { throw ImageSubcommand.UsageError() }
       let name = try ImageReference(values.operands[0])
-      announce("Built", try images.build(name, fromHost: Array(values.operands.dropFirst())))
+      printImageAction("Built", try images.buildImage(name, fromHost: Array(values.operands.dropFirst())))
     }
   }
 
@@ -53,24 +53,24 @@ extension Command {
     "load", aliases: ["import"], summary: "Load images from an OCI or docker-save archive.",
     operands: .files
   ) {
-    var flags = ImageVerb.flags("load", operands: "[FILE...]")
+    var flags = ImageSubcommand.makeFlags("load", operands: "[FILE...]")
     flags.declare(
       "input", letter: "i", .text, help: "archive file to read (default: standard input)")
     flags.declare(
       "name", .text, help: "name for the loaded image; the archive must contain only one image")
     return flags
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 0) { values, images, _ in
+    ImageSubcommand.run(flags, arguments, operandsMin: 0) { values, images, _ in
       let files = values.operands + (values.isGiven("input") ? [values.text("input")] : [])
-      if files.isEmpty, StandardStream.input.isTerminal { throw ImageVerb.UsageError() }
+      if files.isEmpty, StandardStream.input.isTerminal { throw ImageSubcommand.UsageError() }
       let name = values.isGiven("name") ? try ImageReference(values.text("name")) : nil
       for file in files.isEmpty ? ["-"] : files {
         guard file == "-" || Files.exists(file) else {
           throw ImageError.host(action: "read \(file)", reason: Errno.notFound.description)
         }
         let bars = ProgressBars()
-        for image in try images.load(file == "-" ? nil : file, as: name, observer: bars.show) {
-          announce("Loaded", image)
+        for image in try images.importArchive(file == "-" ? nil : file, as: name, observer: bars.show) {
+          printImageAction("Loaded", image)
         }
       }
     }
@@ -79,27 +79,27 @@ extension Command {
   private static let imageSave = Command(
     "save", aliases: ["export"], summary: "Save images to an archive.", operands: .images
   ) {
-    var flags = ImageVerb.flags("save", operands: "NAME...")
+    var flags = ImageSubcommand.makeFlags("save", operands: "NAME...")
     flags.declare(
       "output", letter: "o", .text, help: "archive file to write (default: standard output)")
     return flags
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
+    ImageSubcommand.run(flags, arguments, operandsMin: 1) { values, images, _ in
       let path = ["", "-"].contains(values.text("output")) ? nil : values.text("output")
       if path == nil, StandardStream.output.isTerminal {
         throw ImageError.host(action: "write an archive to a terminal", reason: "use -o FILE")
       }
-      try images.save(values.operands.map(ImageReference.init), to: ArchiveOutput(path).write)
+      try images.exportArchive(values.operands.map(ImageReference.init), to: ArchiveOutput(path).write)
     }
   }
 
   private static let imageList = Command(
     "list", aliases: ["ls"], summary: "List the images on this host."
   ) {
-    ImageVerb.flags("list", operands: "")
+    ImageSubcommand.makeFlags("list", operands: "")
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 0) { _, images, _ in
-      let rows = try images.catalog().images.flatMap { image in
+    ImageSubcommand.run(flags, arguments, operandsMin: 0) { _, images, _ in
+      let rows = try images.readCatalog().images.flatMap { image in
         (image.tags.isEmpty ? image.names : image.tags).map { name in
           [
             name, image.id.short, String(image.layers.count),
@@ -116,29 +116,29 @@ extension Command {
     "rm", aliases: ["remove"], summary: "Remove the specified images, unless a pod uses them.",
     operands: .images
   ) {
-    ImageVerb.flags("rm", operands: "NAME|ID...")
+    ImageSubcommand.makeFlags("rm", operands: "NAME|ID...")
   } run: { flags, arguments in
-    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
+    ImageSubcommand.run(flags, arguments, operandsMin: 1) { values, images, _ in
       for name in values.operands {
-        try images.remove(name) { PodDirectory($0).title }
+        try images.removeTagOrImage(name) { PodDirectory($0).title }
         printOutput("Removed \(name)")
       }
     }
   }
 
-  private static func announce(_ action: String, _ image: StoredImage) {
+  private static func printImageAction(_ action: String, _ image: StoredImage) {
     printOutput(
       "\(action) \(image.names[0]) (\(formatMebibytes(UInt64(image.sizeBytes))), \(image.digest))")
   }
 }
 
 /// The flags, directories and exit codes that all subcommands of `keelson image` share.
-private enum ImageVerb {
+private enum ImageSubcommand {
   /// The command line is incomplete, so the usage is printed.
   struct UsageError: Error {}
 
-  static func flags(_ name: String, operands: String) -> FlagSet {
-    .ofCluster("keelson image " + name, operands: operands)
+  static func makeFlags(_ name: String, operands: String) -> FlagSet {
+    .forClusterCommand("keelson image " + name, operands: operands)
   }
 
   static func run(

@@ -11,7 +11,7 @@ import Objects
 import Transport
 
 /// Sends requests to node agents, with the client certificate that API servers use.
-struct AgentAccess: Sendable {
+struct NodeAgentClient: Sendable {
   let values: FlagValues
   /// The directory of the cluster whose store the command uses, if it is known.
   let directory: String?
@@ -38,8 +38,8 @@ struct AgentAccess: Sendable {
     guard let address = NodeRecord(node).addresses.first,
       let port = port.flatMap(UInt16.init(exactly:)),
       port > 0
-    else { throw failure(of: probe, "the Node status does not include the agent's port") }
-    let settings = ChannelSettings(tls: try tls())
+    else { throw agentQueryError(of: probe, "the Node status does not include the agent's port") }
+    let settings = ChannelSettings(tls: try makeTLSContext())
     let outcome = await withCheckedContinuation { continuation in
       loop.submit { [loop] in
         let client = HTTPClient(loop: loop, settings: settings)
@@ -52,12 +52,12 @@ struct AgentAccess: Sendable {
       }
     }
     switch outcome {
-    case .failure(let error): throw failure(of: probe, error.description)
+    case .failure(let error): throw agentQueryError(of: probe, error.description)
     case .success(let response) where response.body.text.hasPrefix("404 page not found"):
-      throw failure(of: probe, "the node is simulated, or its version does not support this check")
+      throw agentQueryError(of: probe, "the node is simulated, or its version does not support this check")
     case .success(let response):
       guard response.status == .ok else {
-        throw failure(
+        throw agentQueryError(
           of: probe,
           "HTTP status \(response.status.rawValue): \(response.body.text.prefix { $0 != "\n" })")
       }
@@ -65,14 +65,14 @@ struct AgentAccess: Sendable {
     }
   }
 
-  private func failure(of probe: NetworkProbe, _ reason: String) -> ObjectFailure {
-    ObjectFailure(
+  private func agentQueryError(of probe: NetworkProbe, _ reason: String) -> ObjectCommandError {
+    ObjectCommandError(
       "error: cannot query the node agent on \(probe.node): \(reason)\n"
         + "To diagnose the node, run 'keelson why node/\(probe.node)'."
     )
   }
 
-  private func tls() throws -> TLSContext {
+  private func makeTLSContext() throws -> TLSContext {
     var files = ["client-certificate", "client-key", "certificate-authority"].map {
       values.text("kubelet-\($0)")
     }
@@ -81,11 +81,11 @@ struct AgentAccess: Sendable {
     {
       let leaf = "agents/kube-apiserver"
       files = [
-        directory.certificate(leaf), directory.key(leaf), plan.caBundlePath(.agents, in: directory),
+        directory.certificateFile(leaf), directory.privateKeyFile(leaf), plan.caBundlePath(.agents, in: directory),
       ]
     }
     guard !files.contains(where: \.isEmpty) else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: cannot connect to the nodes without the API server's kubelet client "
           + "certificate.\nRun this command on a control plane host, or set "
           + "--kubelet-certificate-authority,\n--kubelet-client-certificate and "

@@ -29,19 +29,19 @@ extension Command {
     flags.declare(
       "family", .text,
       help: "IP family to check: IPv4 or IPv6 (default: the destination's primary family)")
-    AgentAccess.declareFlags(&flags)
+    NodeAgentClient.declareFlags(&flags)
     return flags
   } run: { flags, arguments in
     ObjectCommand.runOnStore(flags, arguments) { values, access, loop in
-      try await NetworkCheckRun(access: access, values: values, loop: loop).run()
+      try await NetworkCheckRunner(access: access, values: values, loop: loop).run()
     }
   }
 }
 
 /// Runs `keelson net check`: reads the cluster's objects, sends the required probes to agents, and
 /// prints the results.
-private struct NetworkCheckRun {
-  let access: ObjectAccess
+private struct NetworkCheckRunner {
+  let access: DirectObjectClient
   let values: FlagValues
   let loop: EventLoop
 
@@ -55,16 +55,16 @@ private struct NetworkCheckRun {
       objects[kind] = try await access.list(kind, in: nil).objects
     }
     var snapshot = NetworkSnapshot(objects, serviceRanges: try await serviceRanges())
-    snapshot.announcers = try await announcers()
-    let agents = AgentAccess(
+    snapshot.announcers = try await announcingNodes()
+    let agents = NodeAgentClient(
       values: values, directory: access.admission?.directory, nodes: objects[.node] ?? [],
       loop: loop)
     var responses: [NetworkProbe: NetworkProbe.Response] = [:]
     while true {
-      switch NetworkTrace.outcome(request, in: snapshot, responses: responses) {
+      switch NetworkTrace.run(request, in: snapshot, responses: responses) {
       case .needs(let probe): responses[probe] = try await agents.send(probe)
       case .finished(let passed, let failure):
-        try await report(passed, failure)
+        try await printFindings(passed, failure)
         return failure == nil ? 0 : 1
       }
     }
@@ -74,10 +74,10 @@ private struct NetworkCheckRun {
     let view = ClusterView(try await access.list(.serviceCIDR, in: nil).objects)
     let texts = view[ServiceRanges.published]?.json["spec"]?["cidrs"]?.array ?? []
     return texts.compactMap { $0.string.flatMap { IPRange($0) } }
-      + ServiceRanges.added(in: view, includingDeleted: true)
+      + ServiceRanges.additionalRanges(in: view, includingDeleted: true)
   }
 
-  private func announcers() async throws -> [IPAddress: String] {
+  private func announcingNodes() async throws -> [IPAddress: String] {
     var nodes: [IPAddress: String] = [:]
     for pair in try await access.client.range(RangeRequest(prefix: BalancerRecord.prefix)).kvs {
       guard let address = BalancerRecord.address(in: pair.key) else { continue }
@@ -87,7 +87,7 @@ private struct NetworkCheckRun {
   }
 
   /// Prints the result, followed by the stages that passed.
-  private func report(_ passed: [NetworkTrace.Finding], _ failure: NetworkTrace.Finding?)
+  private func printFindings(_ passed: [NetworkTrace.Finding], _ failure: NetworkTrace.Finding?)
     async throws
   {
     printOutput(failure.map { "ENDS at \($0.stage): \($0.text)" } ?? "OPEN: no problems found")
@@ -103,23 +103,23 @@ private struct NetworkCheckRun {
 
   private func parseRequest() throws -> NetworkTraceRequest {
     guard values.operands.count == 2 else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: specify a source and a destination, for example 'keelson net check client web:80'")
     }
     guard let transport = IPProtocol(values.text("protocol").uppercased()) else {
-      throw ObjectFailure("error: --protocol: expected TCP, UDP or SCTP")
+      throw ObjectCommandError("error: --protocol: expected TCP, UDP or SCTP")
     }
     let familyName = values.text("family").lowercased()
     let family = IPFamily.allCases.first { $0.rawValue.lowercased() == familyName }
     guard family != nil || familyName.isEmpty else {
-      throw ObjectFailure("error: --family: expected IPv4 or IPv6")
+      throw ObjectCommandError("error: --family: expected IPv4 or IPv6")
     }
     do {
       return try NetworkTraceRequest(
         from: values.operands[0], to: values.operands[1], namespace: values.text("namespace"),
         transport: transport, family: family)
     } catch {
-      throw ObjectFailure("error: \(error)")
+      throw ObjectCommandError("error: \(error)")
     }
   }
 }

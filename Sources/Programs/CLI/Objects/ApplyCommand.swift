@@ -12,10 +12,10 @@ extension Command {
   static let apply = Command(
     "apply", summary: "Create or update objects from manifest files."
   ) {
-    var flags = ObjectCommand.flags("apply", operands: "(-f FILE | -k DIR)")
-    ObjectCommand.declareFiles(&flags)
-    AdmissionAccess.declareFlags(&flags)
-    flags.declareApplyMode()
+    var flags = ObjectCommand.makeFlags("apply", operands: "(-f FILE | -k DIR)")
+    ObjectCommand.declareFileFlags(&flags)
+    APIServerAdmissionClient.declareFlags(&flags)
+    flags.declareApplyModeFlags()
     flags.declare(
       "wait", .boolean, help: "wait until the objects are ready, and print their progress")
     flags.declare(
@@ -25,25 +25,25 @@ extension Command {
     ObjectCommand.run(flags, arguments) { values, client, loop in
       let mode = try values.applyMode(of: "apply")
       guard values.boolean("wait") || !values.isGiven("timeout") else {
-        throw ObjectFailure("error: --timeout only works with --wait")
+        throw ObjectCommandError("error: --timeout only works with --wait")
       }
       let manifests = try await ManifestFiles(
         values: values, namespace: client.namespace, loop: loop
-      ).read(definitions: client.definitions).manifests
+      ).readManifests(definitions: client.customResourceDefinitions).manifests
       try await client.apply(manifests, mode: mode, fieldManager: values.givenText("field-manager"))
       {
         printOutput("\($0.served.printedName)/\($0.name) \($1.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }
-      return try await ReadinessWait(client: client, loop: loop)
-        .run(for: ManifestApply.ordered(manifests), timeout: values.duration("timeout"))
+      return try await ReadinessWaiter(client: client, loop: loop)
+        .run(for: ManifestApplyPlanner.sortedInApplyOrder(manifests), timeout: values.duration("timeout"))
     }
   }
 }
 
 extension FlagSet {
   /// Declares the flags that `apply` and `plan` share.
-  mutating func declareApplyMode() {
+  mutating func declareApplyModeFlags() {
     declare(
       "server-side", .boolean,
       help: "use server-side apply, which tracks the owner of each field")
@@ -58,16 +58,16 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func applyMode(of command: String) throws -> ManifestApply.Mode {
-    guard ManifestFiles.isGiven(self), operands.isEmpty else {
-      throw ObjectFailure(
+  func applyMode(of command: String) throws -> ManifestApplyPlanner.Mode {
+    guard ManifestFiles.hasManifestFlags(self), operands.isEmpty else {
+      throw ObjectCommandError(
         "error: must specify one of -f and -k, and no other arguments\n"
           + "See 'keelson \(command) --help' for usage.")
     }
     let isServerSide = boolean("server-side")
     let forcesConflicts = boolean("force-conflicts")
     guard isServerSide || !forcesConflicts else {
-      throw ObjectFailure("error: --force-conflicts only works with --server-side")
+      throw ObjectCommandError("error: --force-conflicts only works with --server-side")
     }
     return isServerSide ? .serverSide(force: forcesConflicts) : .clientSide
   }

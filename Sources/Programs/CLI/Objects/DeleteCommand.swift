@@ -11,9 +11,9 @@ extension Command {
     "delete", summary: "Delete objects specified by manifest file, or by kind and name.",
     operands: .objects
   ) {
-    var flags = ObjectCommand.flags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
-    ObjectCommand.declareFiles(&flags)
-    AdmissionAccess.declareFlags(&flags)
+    var flags = ObjectCommand.makeFlags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
+    ObjectCommand.declareFileFlags(&flags)
+    APIServerAdmissionClient.declareFlags(&flags)
     flags.declare("all", .boolean, help: "delete all objects of the kind in the namespace")
     flags.declare(
       "selector", letter: "l", .text, help: "label selector, such as app=web,tier!=cache")
@@ -58,7 +58,7 @@ struct ObjectDeletion {
     case "foreground": propagation = .foreground
     case "orphan", "false": propagation = .orphan
     default:
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: invalid cascade value (\(values.text("cascade"))). Must be \"background\", "
           + "\"foreground\", or \"orphan\"")
     }
@@ -66,13 +66,13 @@ struct ObjectDeletion {
     isForced = values.boolean("force")
     if values.boolean("now") {
       guard grace == -1 else {
-        throw ObjectFailure("error: --now and --grace-period cannot be specified together")
+        throw ObjectCommandError("error: --now and --grace-period cannot be specified together")
       }
       grace = 1
     }
     if isForced, grace < 0 { grace = 0 }
     guard !isForced || grace == 0 else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: --force and --grace-period greater than 0 cannot be specified together")
     }
     // Without --force, a grace period of 0 must not put data at risk.
@@ -82,7 +82,7 @@ struct ObjectDeletion {
 
   /// Returns 1 if an object was not found.
   func run() async throws -> Int32 {
-    let keys = try await targets()
+    let keys = try await targetKeys()
     if isForced {
       printError(
         "Warning: Immediate deletion does not wait for confirmation that the running resource has "
@@ -109,21 +109,21 @@ struct ObjectDeletion {
 
   // MARK: - Selecting the objects
 
-  private func targets() async throws -> [ObjectKey] {
+  private func targetKeys() async throws -> [ObjectKey] {
     let namespace = client.namespace
-    if ManifestFiles.isGiven(values) {
+    if ManifestFiles.hasManifestFlags(values) {
       guard values.operands.isEmpty else {
-        throw ObjectFailure(
+        throw ObjectCommandError(
           "error: when paths are provided as input, you may not specify resource arguments as well")
       }
       return try await ManifestFiles(values: values, namespace: namespace, loop: loop)
-        .read(definitions: client.definitions).manifests.map(\.key)
+        .readManifests(definitions: client.customResourceDefinitions).manifests.map(\.key)
     }
-    let named = try await client.argument(values.operands)
-    let selector = try CommandKit.selector(values.text("selector"))
+    let named = try await client.parseResourceArgument(values.operands)
+    let selector = try CommandKit.parseLabelSelector(values.text("selector"))
     if named.objects.isEmpty {
       guard selector != nil || values.boolean("all") else {
-        throw ObjectFailure("error: resource(s) were provided, but no name was specified")
+        throw ObjectCommandError("error: resource(s) were provided, but no name was specified")
       }
       var keys: [ObjectKey] = []
       for kind in named.kinds {
@@ -146,7 +146,7 @@ struct ObjectDeletion {
     while let object = try await client.object(key), object.meta.uid == uid {
       let elapsed = Machine.now() - start
       guard limit <= .zero || elapsed < limit else {
-        throw ObjectFailure(
+        throw ObjectCommandError(
           "error: timed out waiting for the condition on \(key.kind.plural)/\(key.name)")
       }
       try await loop.sleep(for: elapsed.pollInterval)

@@ -13,7 +13,7 @@ extension Command {
   static let get = Command(
     "get", summary: "Show one or more objects, such as pods and Deployments.", operands: .objects
   ) {
-    var flags = ObjectCommand.flags("get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
+    var flags = ObjectCommand.makeFlags("get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "list objects in all namespaces")
     flags.declare("output", letter: "o", .text, help: "output format: wide, json, yaml or name")
     flags.declare(
@@ -28,7 +28,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     if let values = try? flags.parse(arguments), values.isGiven("at") {
-      return runOnEventLoop { try await PastListing(values: values).run(on: $0) }
+      return runOnEventLoop { try await HistoricalObjectListing(values: values).run(on: $0) }
     }
     return ObjectCommand.run(flags, arguments) { values, client, _ in
       var listing = try await ObjectListing(client: client, values: values)
@@ -58,19 +58,19 @@ struct ObjectListing {
     self.client = client
     self.values = values
     guard let format = OutputFormat(rawValue: values.text("output")) else {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: unable to match a printer suitable for the output format "
           + "\"\(values.text("output"))\", allowed formats are: json,name,wide,yaml")
     }
     self.format = format
-    named = try await client.argument(values.operands)
-    selector = try CommandKit.selector(values.text("selector"))
+    named = try await client.parseResourceArgument(values.operands)
+    selector = try CommandKit.parseLabelSelector(values.text("selector"))
     if !named.objects.isEmpty, values.boolean("all-namespaces") {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: a resource cannot be retrieved by name across all namespaces")
     }
     if values.boolean("watch"), named.kinds.count > 1 {
-      throw ObjectFailure("error: you may only specify a single resource type with --watch")
+      throw ObjectCommandError("error: you may only specify a single resource type with --watch")
     }
   }
 
@@ -82,31 +82,31 @@ struct ObjectListing {
     if named.objects.isEmpty {
       for kind in named.kinds {
         let (objects, listed) = try await client.list(
-          kind, in: namespace(kind), skipsUnreadable: true)
+          kind, in: namespaceToList(kind), skipsUnreadable: true)
         groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
         revision = listed
       }
     } else {
-      (groups, revision, code) = try await readNamed()
+      (groups, revision, code) = try await readNamedObjects()
     }
-    show(groups.map { kind, objects in (kind, objects.map { Self.displayed($0, as: kind) }) })
+    printGroups(groups.map { kind, objects in (kind, objects.map { Self.convertedForDisplay($0, as: kind) }) })
     if values.boolean("watch"), code == 0, let kind = named.kinds.first {
       try await watchChanges(kind, after: revision)
     }
     return code
   }
 
-  private func namespace(_ kind: Kind) -> String? {
+  private func namespaceToList(_ kind: Kind) -> String? {
     kind.isNamespaced && !values.boolean("all-namespaces") ? client.contextNamespace : nil
   }
 
-  private func readNamed() async throws -> ([(kind: Kind, objects: [StoredObject])], Int64, Int32) {
+  private func readNamedObjects() async throws -> ([(kind: Kind, objects: [StoredObject])], Int64, Int32) {
     var groups: [(kind: Kind, objects: [StoredObject])] = []
     var revision: Int64 = 0
     var code: Int32 = 0
     for target in named.objects {
       let key = ObjectKey(
-        target.kind, namespace: namespace(target.kind) ?? "", name: target.name)
+        target.kind, namespace: namespaceToList(target.kind) ?? "", name: target.name)
       let read = try await client.read(key)
       revision = max(revision, read.revision)
       guard let object = read.object else {
@@ -129,43 +129,43 @@ struct ObjectListing {
   // MARK: - Printing
 
   /// A custom object that only a webhook could convert is shown in its stored version.
-  private static func displayed(_ object: StoredObject, as kind: Kind) -> StoredObject {
+  private static func convertedForDisplay(_ object: StoredObject, as kind: Kind) -> StoredObject {
     guard let custom = kind.custom else { return object }
     let needsWebhook = custom.needsWebhook(from: object.json["apiVersion"]?.string)
     return object.retyped(
-      as: kind, needsWebhook ? custom.read(object.json) : custom.served(object.json))
+      as: kind, needsWebhook ? custom.normalizedFromStorage(object.json) : custom.servedForm(object.json))
   }
 
-  private mutating func show(_ groups: [(kind: Kind, objects: [StoredObject])]) {
+  private mutating func printGroups(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
     switch format {
     case .json, .yaml:
-      return Self.show(all.map(document), isOne: named.objects.count == 1, asYAML: format == .yaml)
+      return Self.printDocuments(all.map(servedJSON), isOne: named.objects.count == 1, asYAML: format == .yaml)
     case .name, .table, .wide: break
     }
     guard !all.isEmpty else {
       guard named.objects.isEmpty, !values.boolean("ignore-not-found") else { return }
-      let namespaces = named.kinds.compactMap(namespace)
+      let namespaces = named.kinds.compactMap(namespaceToList)
       printError("No resources found" + (namespaces.first.map { " in \($0) namespace." } ?? ""))
       return
     }
     let nonEmpty = groups.filter { !$0.objects.isEmpty }
     for (index, group) in nonEmpty.enumerated() {
       if format == .name {
-        for object in group.objects { printOutput(name(of: object, group.kind)) }
+        for object in group.objects { printOutput(printedName(of: object, group.kind)) }
         continue
       }
       if index > 0 { printOutput("") }
       table = TextTable.kubectl
-      var rows = values.boolean("no-headers") ? [] : [header(group.kind)]
+      var rows = values.boolean("no-headers") ? [] : [tableHeader(group.kind)]
       let isMixed = groups.count > 1
-      rows += group.objects.map { row($0, group.kind, isMixed: isMixed) }
-      printOutput(table.append(rows), terminator: "")
+      rows += group.objects.map { tableRow($0, group.kind, isMixed: isMixed) }
+      printOutput(table.renderKeepingWidths(rows), terminator: "")
     }
   }
 
   /// Prints one object, or a List.
-  static func show(_ documents: [JSONValue], isOne: Bool, asYAML: Bool) {
+  static func printDocuments(_ documents: [JSONValue], isOne: Bool, asYAML: Bool) {
     if isOne, documents.isEmpty { return }
     let value: JSONValue =
       isOne && documents.count == 1
@@ -183,7 +183,7 @@ struct ObjectListing {
   }
 
   /// Returns the object as the API serves it: with sorted members and its resource version.
-  private func document(_ object: StoredObject) -> JSONValue {
+  private func servedJSON(_ object: StoredObject) -> JSONValue {
     var json = object.json
     var meta = json["metadata"]?.object ?? JSONObject()
     meta["resourceVersion"] = .string(String(object.modRevision))
@@ -196,17 +196,17 @@ struct ObjectListing {
     return JSONValue.object(json).sorted
   }
 
-  private func name(of object: StoredObject, _ kind: Kind) -> String {
+  private func printedName(of object: StoredObject, _ kind: Kind) -> String {
     "\(kind.printedName)/\(object.meta.name)"
   }
 
-  private func header(_ kind: Kind) -> [String] {
-    var header = columns(ObjectTable(kind)).map { $0.column.name.uppercased() }
+  private func tableHeader(_ kind: Kind) -> [String] {
+    var header = visibleColumns(ObjectTable(kind)).map { $0.column.name.uppercased() }
     if showsNamespace(kind) { header.insert("NAMESPACE", at: 0) }
     return header
   }
 
-  private func columns(
+  private func visibleColumns(
     _ table: ObjectTable
   ) -> [(place: Int, column: ObjectTable.Column)] {
     table.columns.enumerated().map { ($0.offset, $0.element) }
@@ -218,10 +218,10 @@ struct ObjectListing {
   }
 
   /// With `isMixed`, several kinds are listed, so each name is prefixed with its kind.
-  private func row(_ object: StoredObject, _ kind: Kind, isMixed: Bool) -> [String] {
+  private func tableRow(_ object: StoredObject, _ kind: Kind, isMixed: Bool) -> [String] {
     let table = ObjectTable(kind)
     let cells = table.cells(of: object, now: Machine.wallTime())
-    var row = columns(table).map { index, column in
+    var row = visibleColumns(table).map { index, column in
       let cell = cells[index].isEmpty ? "" : cells[index]
       return column.name == "Name" && isMixed ? "\(kind.printedName)/\(cell)" : cell
     }
@@ -235,19 +235,19 @@ struct ObjectListing {
   private func watchChanges(_ kind: Kind, after revision: Int64) async throws {
     let names = Set(named.objects.map(\.name))
     var listing = self
-    try await client.watch(kind, in: namespace(kind), after: revision) { stored in
+    try await client.watch(kind, in: namespaceToList(kind), after: revision) { stored in
       guard names.isEmpty || names.contains(stored.meta.name) else { return }
-      listing.show(changed: Self.displayed(stored, as: kind), kind)
+      listing.printUpdate(changed: Self.convertedForDisplay(stored, as: kind), kind)
     }
   }
 
-  private mutating func show(changed object: StoredObject, _ kind: Kind) {
+  private mutating func printUpdate(changed object: StoredObject, _ kind: Kind) {
     guard selector?.matches(object.meta.labels) ?? true else { return }
     switch format {
-    case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: format == .yaml)
-    case .name: printOutput(name(of: object, kind))
+    case .json, .yaml: Self.printDocuments([servedJSON(object)], isOne: true, asYAML: format == .yaml)
+    case .name: printOutput(printedName(of: object, kind))
     case .table, .wide:
-      printOutput(table.append([row(object, kind, isMixed: false)]), terminator: "")
+      printOutput(table.renderKeepingWidths([tableRow(object, kind, isMixed: false)]), terminator: "")
     }
   }
 }

@@ -21,9 +21,9 @@ enum ObjectCommand {
     "api-cert", "api-key", "scheduler-config",
   ]
 
-  static func flags(_ name: String, operands: String) -> FlagSet {
+  static func makeFlags(_ name: String, operands: String) -> FlagSet {
     var flags = storeFlags(name, operands: operands)
-    flags.declareAPIAccess(default: "this host's cluster, then $KUBECONFIG, then ~/.kube/config")
+    flags.declareAPIAccessFlags(default: "this host's cluster, then $KUBECONFIG, then ~/.kube/config")
     return flags
   }
 
@@ -39,7 +39,7 @@ enum ObjectCommand {
     return flags
   }
 
-  static func declareFiles(_ flags: inout FlagSet) {
+  static func declareFileFlags(_ flags: inout FlagSet) {
     flags.declare(
       "filename", letter: "f", .repeated,
       help: "YAML or JSON manifest files, directories or URLs, comma-separated; - reads stdin")
@@ -57,13 +57,13 @@ enum ObjectCommand {
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (FlagValues, any ObjectClient, EventLoop) async throws -> Int32
   ) -> Int32 {
-    reportingErrors(flags, arguments) { values in
-      switch try target(values) {
+    runReportingErrors(flags, arguments) { values in
+      switch try clusterTarget(values) {
       case .store:
         let mismatch = values.isGiven("endpoints") ? nil : ClusterMismatch(values, usesStore: true)
         return try withStore(flags, values) { access, loop in
           if let path = access.admission?.directory {
-            noteIgnoredKubeconfig(values, clusterPath: path)
+            warnOfIgnoredKubeconfig(values, clusterPath: path)
           }
           let client = StoreObjectClient(access: access, values: values, mismatch: mismatch)
           return try await body(values, client, loop)
@@ -82,30 +82,30 @@ enum ObjectCommand {
   /// Parses the flags of `storeFlags`, and runs `body` with access to the store.
   static func runOnStore(
     _ flags: FlagSet, _ arguments: [String],
-    _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
+    _ body: @escaping @Sendable (FlagValues, DirectObjectClient, EventLoop) async throws -> Int32
   ) -> Int32 {
-    reportingErrors(flags, arguments) { values in
+    runReportingErrors(flags, arguments) { values in
       try withStore(flags, values) { try await body(values, $0, $1) }
     }
   }
 
-  private static func target(_ values: FlagValues) throws -> ClusterTarget {
+  private static func clusterTarget(_ values: FlagValues) throws -> ClusterTarget {
     if values.hasKubeconfigFlag,
       let flag = storeSettings.first(where: { values.source(of: $0) == .commandLine })
     {
-      throw BadFlag("--\(flag) cannot be combined with --kubeconfig, --context or --dir")
+      throw InvalidFlagError("--\(flag) cannot be combined with --kubeconfig, --context or --dir")
     }
-    var selection = ClusterTarget.Selection()
+    var selection = ClusterTarget.SelectionInputs()
     selection.hasKubeconfigFlag = values.hasKubeconfigFlag
     selection.hasStoreSettings = storeSettings.contains(where: values.isGiven)
     selection.hasKubeconfigVariable = !kubeconfigVariablePaths().isEmpty
-    selection.hasDirectoryVariable = LocalStore.Host.process.hasChosenDirectory
+    selection.hasDirectoryVariable = LocalStoreFinder.HostEnvironment.process.hasChosenDirectory
     selection.hasDefaultKubeconfig = (try? userKubeconfigPath()).map(Files.exists) ?? false
     return ClusterTarget(selection, hasLocalStore: hasLocalStore)
   }
 
   /// Returns 1 for any error, as kubectl does.
-  private static func reportingErrors(
+  private static func runReportingErrors(
     _ flags: FlagSet, _ arguments: [String], _ body: (FlagValues) throws -> Int32
   ) -> Int32 {
     if arguments.contains("--help") || arguments.contains("-h") {
@@ -116,9 +116,9 @@ enum ObjectCommand {
       return try body(parse(flags, arguments))
     } catch let error as FlagError {
       printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
-    } catch let failure as ObjectFailure {
+    } catch let failure as ObjectCommandError {
       printError(failure.message)
-    } catch let failure as BadFlag {
+    } catch let failure as InvalidFlagError {
       printError("error: \(failure.message)")
     } catch let failure as CommandFailure {
       printError("error: \(failure.message)")
@@ -140,9 +140,9 @@ enum ObjectCommand {
   /// Runs `body` with a client for the store that the flags specify.
   static func withStore<Value: Sendable>(
     _ flags: FlagSet, _ values: FlagValues, isQuiet: Bool = false,
-    _ body: @escaping @Sendable (ObjectAccess, EventLoop) async throws -> Value
+    _ body: @escaping @Sendable (DirectObjectClient, EventLoop) async throws -> Value
   ) throws -> Value {
-    let path = LocalStore.Host.process.clientFilePath
+    let path = LocalStoreFinder.HostEnvironment.process.clientFilePath
     let configuration = try ClientConfiguration(values)
     if let notice = configuration.notice, !isQuiet { printError(notice) }
     let loop = try EventLoop()
@@ -150,35 +150,35 @@ enum ObjectCommand {
     // Other endpoints may belong to another cluster, whose writes this cluster's webhooks must not
     // check.
     let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
-    let admission = AdmissionAccess(values: values, directory: directory, loop: loop)
+    let admission = APIServerAdmissionClient(values: values, directory: directory, loop: loop)
     return try loop.runBlocking {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
         options: configuration.options, loop: loop)
       do {
-        let value = try await body(ObjectAccess(client: client, admission: admission), loop)
+        let value = try await body(DirectObjectClient(client: client, admission: admission), loop)
         await client.close()
         return value
       } catch let error as StoreError {
         guard let directory else { throw error }
         let endpoints = configuration.endpoints
-        throw wrongHost(error, flags, directory: directory, endpoints) ?? error
+        throw noLocalStoreError(error, flags, directory: directory, endpoints) ?? error
       }
     }
   }
 
   /// Returns the explanation of an error whose cause is that this host has no usable store.
-  private static func wrongHost(
+  private static func noLocalStoreError(
     _ error: StoreError, _ flags: FlagSet, directory: String, _ endpoints: [String]
   ) -> (any Error)? {
-    let host = LocalStore.Host.process
+    let host = LocalStoreFinder.HostEnvironment.process
     let remote =
       flags.flags.contains { $0.name == "kubeconfig" }
       ? "pass --kubeconfig, set KUBECONFIG, or run the command on a control plane host"
       : "run the command on a control plane host"
     if case .status(.permissionDenied) = error, let hosts = controlPlaneHosts(ofWorkerIn: directory)
     {
-      return ObjectFailure(
+      return ObjectCommandError(
         "error: this host is a worker node, which may not read the objects in the store.\n"
           + "To reach the cluster, \(remote) (\(hosts.joined(separator: ", "))).")
     }
@@ -186,7 +186,7 @@ enum ObjectCommand {
     guard !error.isRejection, !Files.exists(host.clientFilePath),
       !ports.contains(where: { host.isListening?($0) == true })
     else { return nil }
-    return ObjectFailure(
+    return ObjectCommandError(
       "error: there is no cluster in \(directory).\nFor a remote cluster, \(remote). For a "
         + "cluster on this host, run the command as its owner, set KEELSON_DIR, or run 'keelson up'."
     )
@@ -194,8 +194,8 @@ enum ObjectCommand {
 
   /// Returns whether the user has access to all keys of a store on this host.
   private static func hasLocalStore() -> Bool {
-    let host = LocalStore.Host.process
-    guard Files.exists(host.clientFilePath) else { return LocalStore.servesPlaintext(on: host) }
+    let host = LocalStoreFinder.HostEnvironment.process
+    guard Files.exists(host.clientFilePath) else { return LocalStoreFinder.servesPlaintext(on: host) }
     return controlPlaneHosts(ofWorkerIn: Files.directory(of: host.clientFilePath)) == nil
   }
 
@@ -204,7 +204,7 @@ enum ObjectCommand {
   }
 
   /// Without this note, a user could assume that the permissions of `$KUBECONFIG` apply.
-  private static func noteIgnoredKubeconfig(_ values: FlagValues, clusterPath: String) {
+  private static func warnOfIgnoredKubeconfig(_ values: FlagValues, clusterPath: String) {
     guard !kubeconfigVariablePaths().isEmpty,
       let local = try? KubeconfigContext(nil, paths: [clusterPath + "/kubeconfig"]),
       (try? values.kubeconfigContext()) != local

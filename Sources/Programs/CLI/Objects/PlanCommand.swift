@@ -11,48 +11,48 @@ extension Command {
   static let plan = Command(
     "plan", summary: "Predict what applying or deleting objects would do, without writing."
   ) {
-    var flags = ObjectCommand.flags("plan", operands: "(-f FILE | -k DIR | --delete KIND/NAME...)")
-    ObjectCommand.declareFiles(&flags)
-    flags.declareApplyMode()
+    var flags = ObjectCommand.makeFlags("plan", operands: "(-f FILE | -k DIR | --delete KIND/NAME...)")
+    ObjectCommand.declareFileFlags(&flags)
+    flags.declareApplyModeFlags()
     flags.declare("delete", .boolean, help: "predict the deletion of the objects")
     flags.declare(
       "prune", .boolean, help: "also delete applied objects that match -l and are not in the files")
     flags.declare(
       "selector", letter: "l", .text, help: "with --prune: label selector, such as app=web")
-    flags.declareSchedulerFile()
+    flags.declareSchedulerConfigFlag()
     flags.declareReportOutput()
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, client, loop in
-      let selector = try CommandKit.selector(values.text("selector"))
+      let selector = try CommandKit.parseLabelSelector(values.text("selector"))
       guard values.boolean("prune") == (selector != nil),
         selector == nil || !values.boolean("delete")
-      else { throw BadFlag("--prune and -l must be used together, and without --delete") }
+      else { throw InvalidFlagError("--prune and -l must be used together, and without --delete") }
       let files = ManifestFiles(values: values, namespace: client.contextNamespace, loop: loop)
-      var request = PlanRequest()
+      var request = ForecastRequest()
       if values.boolean("delete") {
-        request.deleted = try await deletedKeys(values, files, client)
+        request.deleted = try await keysToDelete(values, files, client)
       } else {
         request.mode = try values.applyMode(of: "plan")
         request.fieldManager = values.givenText("field-manager")
-        request.input = try await files.read(definitions: client.definitions).input
+        request.input = try await files.readManifests(definitions: client.customResourceDefinitions).input
         request.pruneSelector = values.text("selector")
       }
       let plan = try await client.plan(request)
-      try values.show(.plan(plan), ifEmpty: "No changes.")
-      return plan.texts("problems").isEmpty ? 0 : 1
+      try values.show(.planReport(plan), ifEmpty: "No changes.")
+      return plan.stringArrayMember("problems").isEmpty ? 0 : 1
     }
   }
 
-  private static func deletedKeys(
+  private static func keysToDelete(
     _ values: FlagValues, _ files: ManifestFiles, _ client: any ObjectClient
   ) async throws -> [ObjectKey] {
-    let usage = BadFlag("with --delete, specify either files or objects, such as deployment/web")
-    guard ManifestFiles.isGiven(values) == values.operands.isEmpty else { throw usage }
+    let usage = InvalidFlagError("with --delete, specify either files or objects, such as deployment/web")
+    guard ManifestFiles.hasManifestFlags(values) == values.operands.isEmpty else { throw usage }
     if values.operands.isEmpty {
-      return try await files.read(definitions: client.definitions).manifests.map(\.key)
+      return try await files.readManifests(definitions: client.customResourceDefinitions).manifests.map(\.key)
     }
-    let named = try await client.argument(values.operands).objects
+    let named = try await client.parseResourceArgument(values.operands).objects
     guard !named.isEmpty else { throw usage }
     return named.map {
       ObjectKey($0.kind, namespace: $0.kind.isNamespaced ? files.namespace : "", name: $0.name)

@@ -10,7 +10,7 @@ import Reconcilers
 import Registry
 
 /// The wait of `keelson apply --wait`. It prints each object's state whenever that changes.
-struct ReadinessWait {
+struct ReadinessWaiter {
   let client: any ObjectClient
   let loop: EventLoop
 
@@ -23,7 +23,7 @@ struct ReadinessWait {
     let start = Machine.now()
     var seen: Set<ObjectKey> = []
     var pending = manifests.map(\.key).filter { seen.insert($0).inserted }
-    let applied = try await read(pending)
+    let applied = try await readObjects(pending)
     var printed: [ObjectKey: ObjectReadiness] = [:]
     var view = applied
     while true {
@@ -45,19 +45,19 @@ struct ReadinessWait {
       }
       if pending.isEmpty { return 0 }
       if !failed.isEmpty {
-        return try await fail(
+        return try await reportFailure(
           "an applied object failed to become ready", explaining: failed, in: view)
       }
       if timeout > .zero, Machine.now() - start >= timeout {
         let problem = "timed out with \(pending.count) of \(seen.count) objects not ready"
-        return try await fail(problem, explaining: pending, in: view)
+        return try await reportFailure(problem, explaining: pending, in: view)
       }
       try await loop.sleep(for: max((Machine.now() - start).pollInterval, Self.pollIntervalMin))
-      view = try await read(pending)
+      view = try await readObjects(pending)
     }
   }
 
-  private func read(_ keys: [ObjectKey]) async throws -> [ObjectKey: StoredObject] {
+  private func readObjects(_ keys: [ObjectKey]) async throws -> [ObjectKey: StoredObject] {
     var objects: [ObjectKey: StoredObject] = [:]
     for key in keys { objects[key] = try await client.object(key) }
     return objects
@@ -86,14 +86,14 @@ struct ReadinessWait {
     }
   }
 
-  private func fail(
+  private func reportFailure(
     _ problem: String, explaining keys: [ObjectKey], in view: [ObjectKey: StoredObject]
   )
     async throws -> Int32
   {
     printError("error: \(problem); the changes were not rolled back")
     for key in keys.prefix(Self.explanationsMax) {
-      guard let object = view[key]?.named(as: key.kind) else { continue }
+      guard let object = view[key]?.withKindName(as: key.kind) else { continue }
       printError(try await client.diagnose(object).sentence)
     }
     return 1

@@ -19,22 +19,22 @@ extension Command {
     "why", summary: "Explain why an object is not ready, and how to fix it.",
     operands: .objects
   ) {
-    var flags = ObjectCommand.flags("why", operands: "(NAME | KIND/NAME... | KIND NAME...)")
+    var flags = ObjectCommand.makeFlags("why", operands: "(NAME | KIND/NAME... | KIND NAME...)")
     flags.declare(
       "all", .boolean,
       help: "for a pod, also show the scheduler's result for each node: a score or a reason "
         + "for rejection")
-    flags.declareSchedulerFile()
+    flags.declareSchedulerConfigFlag()
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, client, loop in
-      try await WhyRun(client: client, values: values, loop: loop).run()
+      try await WhyCommandRunner(client: client, values: values, loop: loop).run()
     }
   }
 }
 
 /// One run of `keelson why`: reads the objects and prints an explanation for each.
-private struct WhyRun {
+private struct WhyCommandRunner {
   let client: any ObjectClient
   let values: FlagValues
   let loop: EventLoop
@@ -48,9 +48,9 @@ private struct WhyRun {
   /// Returns 1 if a named object does not exist.
   func run() async throws -> Int32 {
     var code: Int32 = 0
-    var health: HealthQuery?
-    for key in try await keys() {
-      guard let object = try await client.object(key)?.named(as: key.kind) else {
+    var health: ObjectHealthQuery?
+    for key in try await targetKeys() {
+      guard let object = try await client.object(key)?.withKindName(as: key.kind) else {
         printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         if key.kind == .pod {
           printError(
@@ -62,15 +62,15 @@ private struct WhyRun {
       }
       let diagnosis = try await client.diagnose(object)
       printOutput(diagnosis.sentence)
-      if HealthQuery.kinds.contains(key.kind), let directory {
-        if health == nil { health = await HealthQuery(directory: directory, loop: loop) }
-        for line in health?.lines(about: object) ?? [] { printOutput(line) }
+      if ObjectHealthQuery.kinds.contains(key.kind), let directory {
+        if health == nil { health = await ObjectHealthQuery(directory: directory, loop: loop) }
+        for line in health?.findingLines(about: object) ?? [] { printOutput(line) }
       }
       // A bound claim fails for reasons on its node, and not because of a change.
       if diagnosis.hasCause, object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {
-        printOutput(CommandReport.lastChange(change))
+        printOutput(CommandReport.formatLastChange(change))
       }
       if values.boolean("all"), !diagnosis.details.isEmpty {
         printOutput("\n" + diagnosis.details, terminator: "")
@@ -86,20 +86,20 @@ private struct WhyRun {
   private func lastChange(before failing: StoredObject) async -> JSONValue? {
     let local = directory.flatMap { try? APIClient(kubeconfig: $0 + "/kubeconfig", loop: loop) }
     guard let api = (client as? APIObjectClient)?.client ?? local else { return .none }
-    return try? await LastChange(objects: client, client: api).find(for: failing)
+    return try? await LastChangeFinder(objects: client, client: api).findLastChange(for: failing)
   }
 
-  private func keys() async throws -> [ObjectKey] {
+  private func targetKeys() async throws -> [ObjectKey] {
     let namespace = client.namespace
     func key(_ kind: Kind, _ name: String) -> ObjectKey {
       ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: name)
     }
     let examples = "as in 'keelson why pod/web' or 'keelson why deploy/web'"
     guard let first = values.operands.first else {
-      throw ObjectFailure("error: specify an object, \(examples)")
+      throw ObjectCommandError("error: specify an object, \(examples)")
     }
     guard values.operands.count == 1, !first.contains(byte: "/") else {
-      return try await client.argument(values.operands).objects.map { key($0.kind, $0.name) }
+      return try await client.parseResourceArgument(values.operands).objects.map { key($0.kind, $0.name) }
     }
     var found: [ObjectKey] = []
     for candidate in Self.commonKinds.map({ key($0, first) }) {
@@ -108,7 +108,7 @@ private struct WhyRun {
       } catch let rejection as Rejection where rejection.code == 403 && candidate.kind != .pod {}
     }
     guard found.isEmpty else { return found }
-    throw ObjectFailure(
+    throw ObjectCommandError(
       "error: no workload, pod, Service, Ingress, PVC or node is named \"\(first)\" in namespace "
         + "\(namespace); use -n for another namespace, or specify the kind, \(examples)")
   }
@@ -116,7 +116,7 @@ private struct WhyRun {
 }
 
 extension FlagSet {
-  mutating func declareSchedulerFile() {
+  mutating func declareSchedulerConfigFlag() {
     declare(
       "scheduler-config", .text,
       help: "scheduler configuration file (default: the file that this cluster uses)")
@@ -124,14 +124,14 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func scheduling() throws -> SchedulerConfiguration {
+  func loadSchedulerConfiguration() throws -> SchedulerConfiguration {
     do {
       let defaultFile = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
       if isGiven("scheduler-config") { return try schedulerConfiguration("scheduler-config") }
       return !isGiven("endpoints") && Files.exists(defaultFile)
         ? try SchedulerConfiguration(file: defaultFile) : SchedulerConfiguration()
     } catch {
-      throw ObjectFailure("error: \(error.message)")
+      throw ObjectCommandError("error: \(error.message)")
     }
   }
 }

@@ -37,17 +37,17 @@ extension Command {
     flags.declare(
       "timeout", .duration, default: "2m",
       help: "maximum time to wait for the rollout after the build")
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      if let code = composeApp(values, flags: flags) { return code }
+      if let code = runAppAsCompose(values, flags: flags) { return code }
       return runOnEventLoop { loop in
         let directory = try values.optionalOperand()
         guard !directory.isEmpty else {
-          throw BadFlag("specify the application's source directory, as in 'keelson app new ./web'")
+          throw InvalidFlagError("specify the application's source directory, as in 'keelson app new ./web'")
         }
-        var application = try DockerfileApp(directory: directory, values: values, loop: loop)
+        var application = try DockerfileAppLauncher(directory: directory, values: values, loop: loop)
         try await application.launch()
         return 0
       }

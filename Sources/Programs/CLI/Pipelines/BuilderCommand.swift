@@ -22,7 +22,7 @@ extension Command {
           values.text("file"), values.text("tag"), values.givenText("target")
         )
         (buildSpec.arguments, buildSpec.ignoresCache) = (
-          try values.assignments("build-arg"), values.boolean("no-cache")
+          try values.parseAssignments("build-arg"), values.boolean("no-cache")
         )
         let result = try ImageBuilder(buildSpec, directory: values.text("context")) {
           printLogLine($0)

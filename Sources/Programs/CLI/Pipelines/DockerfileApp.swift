@@ -12,13 +12,13 @@ import Linux
 import Transport
 
 /// One run of `keelson app new` for a directory with a Dockerfile.
-struct DockerfileApp {
+struct DockerfileAppLauncher {
   private let directory: String
   private let values: FlagValues
   private let loop: EventLoop
   private let client: APIClient
   private var buildSpec: BuildSpec
-  private var application: Application
+  private var application: AppManifests
 
   /// Checks the directory and the flags before anything is changed.
   init(directory: String, values: FlagValues, loop: EventLoop) throws {
@@ -28,9 +28,9 @@ struct DockerfileApp {
         "\(directory)/\(candidates[0]) not found", advice: "specify the Dockerfile with --file")
     }
     let directoryName = try resolvedDirectory(directory).split(byte: "/").suffix(1).joined()
-    let name = values.givenText("name") ?? Application.name(from: directoryName)
-    guard !name.isEmpty, name == Application.name(from: name) else {
-      throw BadFlag(
+    let name = values.givenText("name") ?? AppManifests.serviceName(from: directoryName)
+    guard !name.isEmpty, name == AppManifests.serviceName(from: name) else {
+      throw InvalidFlagError(
         "invalid application name \"\(name)\": use --name with up to 63 lowercase letters, "
           + "digits and dashes, such as web-2")
     }
@@ -42,27 +42,27 @@ struct DockerfileApp {
     buildSpec.dockerfile = dockerfile
     buildSpec.ignoresCache = values.boolean("no-cache")
     buildSpec.target = values.givenText("target")
-    buildSpec.arguments = try values.assignments("build-arg")
-    application = Application(name: name, namespace: values.chosenNamespace(of: client))
+    buildSpec.arguments = try values.parseAssignments("build-arg")
+    application = AppManifests(name: name, namespace: values.chosenNamespace(of: client))
     application.directoryName = directoryName
-    application.variables = try values.assignments("env")
+    application.variables = try values.parseAssignments("env")
     application.host = values.givenText("host")
-    application.port = try port()
+    application.port = try parsePortFlag()
   }
 
   mutating func launch() async throws {
     let steps = StepPrinter()
-    try await checkObjects()
-    let context = try context()
+    try await checkObjectsAreWritable()
+    let context = try makeBuildContext()
     try await values.enableBuilds(for: client, loop: loop)
     let result = try await client.buildImage(buildSpec, from: context, in: application.namespace) {
       printLogLine("  build | \($0)")
     }
     let image = result.image
-    steps.done("image", image)
+    steps.printStep("image", image)
     application.port = application.port ?? result.port
     guard application.host == nil || application.port != nil else {
-      throw BadFlag("--host requires --port, because the image does not expose a port")
+      throw InvalidFlagError("--host requires --port, because the image does not expose a port")
     }
     if result.hasVolume {
       printError(
@@ -70,19 +70,19 @@ struct DockerfileApp {
           + "is lost at every restart; for persistent storage, define the application in a "
           + "compose.yaml file (with `build: .`) and run this command again")
     }
-    for write in application.writes(image: image) { try await client.perform(write) }
+    for write in application.applyWrites(image: image) { try await client.perform(write) }
     let isPaused = try await followRollout(of: image) != .succeeded
-    steps.done(isPaused ? "paused" : "running", "\(application.deployment)")
-    steps.done("route", try await route())
+    steps.printStep(isPaused ? "paused" : "running", "\(application.deployment)")
+    steps.printStep("route", try await routeDescription())
   }
 
-  private func context() throws -> BuildContext {
+  private func makeBuildContext() throws -> BuildContext {
     var context = try BuildContext(directory: directory, dockerfile: buildSpec.dockerfile)
-    for text in values.repeated("secret") {
+    for text in values.repeatedValues("secret") {
       let pairs = text.split(byte: ",").compactMap { $0.split(atFirst: "=") }
       let options = Dictionary(pairs.map { (String($0), String($1)) }) { $1 }
       guard let id = options["id"] else {
-        throw BadFlag("--secret: expected id=NAME,src=FILE or id=NAME,env=VARIABLE")
+        throw InvalidFlagError("--secret: expected id=NAME,src=FILE or id=NAME,env=VARIABLE")
       }
       if let file = options["src"] ?? options["source"] {
         try context.addSecret(id, file: file)
@@ -93,20 +93,20 @@ struct DockerfileApp {
     return context
   }
 
-  private func port() throws -> UInt16? {
+  private func parsePortFlag() throws -> UInt16? {
     guard let given = values.givenText("port") else { return nil }
     guard let port = UInt16(given), port > 0 else {
-      throw BadFlag("--port: must be between 1 and 65535")
+      throw InvalidFlagError("--port: must be between 1 and 65535")
     }
     return port
   }
 
   /// Checks that the objects can be written, before the long build starts.
-  private func checkObjects() async throws {
+  private func checkObjectsAreWritable() async throws {
     if !values.isGiven("name"),
       let other = try await client.get(application.deployment.path)?.annotation(
-        Application.directoryAnnotation),
-      !other.hasBytes(of: application.directoryName ?? "")
+        AppManifests.directoryAnnotation),
+      !other.hasSameBytes(of: application.directoryName ?? "")
     {
       throw CommandError(
         "\(application.deployment) already exists and was built from the directory \(other)",
@@ -115,7 +115,7 @@ struct DockerfileApp {
           + "to replace it, pass --name \(application.name)")
     }
     for address in [application.deployment, application.service, application.ingress] {
-      guard let object = try await client.get(address.path), !Application.owns(object) else {
+      guard let object = try await client.get(address.path), !AppManifests.owns(object) else {
         continue
       }
       throw CommandError(
@@ -124,7 +124,7 @@ struct DockerfileApp {
     }
     var dryRun = application
     if dryRun.host != nil { dryRun.port = dryRun.port ?? 80 }
-    for write in dryRun.writes(image: "unbuilt") {
+    for write in dryRun.applyWrites(image: "unbuilt") {
       let response = try await client.send(
         Bytes(write.method), write.path + "&dryRun=All", contentType: write.contentType,
         body: Bytes(write.body.text()))
@@ -140,12 +140,12 @@ struct DockerfileApp {
     let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var printed: Set<String> = []
-    for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
+    for try await found in client.watchSnapshots(of: paths, for: values.duration("timeout")) {
       guard let object = found[0].first else {
         throw CommandError("\(deployment) was deleted during the rollout")
       }
       let workload = DeployTarget(object, rollout: isCanary ? found[1].first : nil)
-      let outcome = workload.outcome(of: image, in: application.name)
+      let outcome = workload.rolloutOutcome(of: image, in: application.name)
       switch outcome {
       case .succeeded: return outcome
       case .failed(let reason, _): throw CommandError(reason, advice: deployment.whyCommand)
@@ -164,7 +164,7 @@ struct DockerfileApp {
         "follow it with: keelson rollout status \(application.name) -n \(application.namespace)")
   }
 
-  private func route() async throws -> String {
+  private func routeDescription() async throws -> String {
     guard application.port != nil else {
       return "none, because no port is exposed; specify one with --port"
     }

@@ -14,12 +14,12 @@ extension FlagValues {
     givenText("namespace") ?? client.context.namespace
   }
 
-  func assignments(_ flag: String) throws(BadFlag) -> [String: String] {
+  func parseAssignments(_ flag: String) throws(InvalidFlagError) -> [String: String] {
     var values: [String: String] = [:]
-    for text in repeated(flag) {
+    for text in repeatedValues(flag) {
       let name = text.prefix { $0 != "=" }
       guard !name.isEmpty, name != text else {
-        throw BadFlag("--\(flag): expected NAME=VALUE, not \"\(text)\"")
+        throw InvalidFlagError("--\(flag): expected NAME=VALUE, not \"\(text)\"")
       }
       values[String(name)] = String(text.dropFirst(name.count + 1))
     }
@@ -31,11 +31,11 @@ extension FlagValues {
   /// missing.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
-      guard try await client.toolbox().program != nil else { throw BuildFailure(Toolbox.outdated) }
+      guard try await client.fetchToolbox().program != nil else { throw BuildFailure(BuildToolsImage.outdated) }
     } catch let missing as BuildFailure {
       let directory = try ClusterDirectory(clusterPath(self))
       guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }
-      let host = AddOnHost(
+      let host = AddOnHostFiles(
         addOn: .pipelines, plan: try .existing(in: directory), directory: directory)
       try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
     }

@@ -26,10 +26,10 @@ extension Command {
       "no-wait", .boolean, help: "print the name of the new release and exit without waiting")
     return flags
   } run: { flags, arguments in
-    withReleases(flags, arguments) { releases, name, values in
-      let release = try await releases.start(name, revision: values.givenText("revision"))
+    runWithReleaseClient(flags, arguments) { releases, name, values in
+      let release = try await releases.startRelease(name, revision: values.givenText("revision"))
       printOutput(release.name)
-      return values.boolean("no-wait") ? 0 : try await releases.follow(release)
+      return values.boolean("no-wait") ? 0 : try await releases.followProgress(release)
     }
   }
 
@@ -38,8 +38,8 @@ extension Command {
   ) {
     releaseFlags("logs")
   } run: { flags, arguments in
-    withReleases(flags, arguments) { releases, name, _ in
-      try await releases.follow(releases.newest(name))
+    runWithReleaseClient(flags, arguments) { releases, name, _ in
+      try await releases.followProgress(releases.newestRelease(name))
     }
   }
 
@@ -50,10 +50,10 @@ extension Command {
     flags.declare("no-wait", .boolean, help: "exit without waiting for the release to be deployed")
     return flags
   } run: { flags, arguments in
-    withReleases(flags, arguments) { releases, name, values in
-      let release = try await releases.approve(name)
+    runWithReleaseClient(flags, arguments) { releases, name, values in
+      let release = try await releases.approveRelease(name)
       printOutput("\(release.name) is approved")
-      return values.boolean("no-wait") ? 0 : try await releases.follow(release, withLogs: false)
+      return values.boolean("no-wait") ? 0 : try await releases.followProgress(release, withLogs: false)
     }
   }
 
@@ -61,7 +61,7 @@ extension Command {
     "serve", summary: "Run the pipeline controller (started by the pipelines add-on)."
   ) {
     var flags = FlagSet(command: "keelson pipeline serve")
-    flags.declareAddOnProcess()
+    flags.declareAddOnProcessFlags()
     flags.declare(
       "listen", .text,
       help: "listen address (IP:PORT) of the proxy that builds use to access the image registry")
@@ -73,7 +73,7 @@ extension Command {
       runAddOnProcess("pipelines", values) { client, loop, logger in
         try Machine.raiseOpenFilesLimit()
         guard let address = SocketAddress(flag: values.text("listen")) else {
-          throw BadFlag("--listen: expected an IP address and a port, such as 192.0.2.10:5443")
+          throw InvalidFlagError("--listen: expected an IP address and a port, such as 192.0.2.10:5443")
         }
         let gateway = try RegistryGateway(
           certificates: values.text("cert-dir"), secret: AddOn.registrySecret, client: client,
@@ -91,20 +91,20 @@ extension Command {
     flags.declare(
       "namespace", letter: "n", .text,
       help: "namespace of the pipeline (default: from the kubeconfig context)")
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   }
 
-  private static func withReleases(
+  private static func runWithReleaseClient(
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (ReleaseClient, String, FlagValues) async throws -> Int32
   ) -> Int32 {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         let name = try values.optionalOperand()
-        guard !name.isEmpty else { throw BadFlag("usage: \(flags.command) \(flags.operands)") }
+        guard !name.isEmpty else { throw InvalidFlagError("usage: \(flags.command) \(flags.operands)") }
         let client = try values.apiClient(loop: loop)
-        _ = try await client.toolbox()
+        _ = try await client.fetchToolbox()
         let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))
         return try await body(releases, name, values)
       }

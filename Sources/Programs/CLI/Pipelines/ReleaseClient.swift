@@ -13,37 +13,37 @@ struct ReleaseClient {
   let namespace: String
 
   /// Returns the releases of the pipeline with this name, or otherwise the release with this name.
-  func named(_ name: String) async throws -> [Release] {
+  func findReleases(_ name: String) async throws -> [Release] {
     if let pipeline = try await get(name, of: Pipeline.collection) {
       return try await releases(of: Pipeline(pipeline))
     }
     guard let release = try await get(name, of: Release.collection) else {
-      throw notFound("pipeline or release \(name)")
+      throw notFoundError("pipeline or release \(name)")
     }
     return [Release(release)]
   }
 
   /// Returns the last release from `named`. Waits for a new pipeline to poll its repository for the
   /// first time.
-  func newest(_ name: String) async throws -> Release {
-    if let release = try await named(name).last { return release }
+  func newestRelease(_ name: String) async throws -> Release {
+    if let release = try await findReleases(name).last { return release }
     let address = Pipeline.collection.address(of: name, in: namespace)
     let found = try await client.wait(for: address.watchPath, within: .seconds(30)) {
       $0.allSatisfy { Pipeline($0).pollSeconds == 0 || !$0.at("status", "message").isNull }
     }
-    if let release = try await named(name).last { return release }
+    if let release = try await findReleases(name).last { return release }
     let problem = found?.first?.at("status", "message").string
     throw CommandError(
       "pipeline \(name) has no releases (pipeline runs) yet",
       advice: problem ?? "start one with: keelson pipeline run \(name)")
   }
 
-  func start(_ name: String, revision: String?) async throws -> Release {
+  func startRelease(_ name: String, revision: String?) async throws -> Release {
     guard let pipeline = try await get(name, of: Pipeline.collection).map(Pipeline.init) else {
-      throw notFound("pipeline \(name)")
+      throw notFoundError("pipeline \(name)")
     }
     for _ in 1...20 {
-      let write = pipeline.startRelease(of: revision, after: try await releases(of: pipeline))
+      let write = pipeline.releaseCreationWrite(of: revision, after: try await releases(of: pipeline))
       do {
         return Release(try await client.create(write.body, in: write.path))
       } catch {
@@ -56,8 +56,8 @@ struct ReleaseClient {
       advice: "list existing releases with: kubectl get releases")
   }
 
-  func approve(_ name: String) async throws -> Release {
-    let releases = try await named(name)
+  func approveRelease(_ name: String) async throws -> Release {
+    let releases = try await findReleases(name)
     guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
       throw CommandError(
         "nothing to approve: \(name) is not waiting for approval",
@@ -70,10 +70,10 @@ struct ReleaseClient {
 
   /// Prints the stages as they progress, until the release finishes or needs manual action. Returns
   /// the command's exit code.
-  func follow(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
+  func followProgress(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
     var printed: Set<String> = []
     func printOnce(_ line: String) { if printed.insert(line).inserted { printOutput(line) } }
-    for try await objects in client.snapshots(of: [release.address.watchPath]) {
+    for try await objects in client.watchSnapshots(of: [release.address.watchPath]) {
       guard let release = objects[0].first.map(Release.init) else { break }
       let status = release.status
       for stage in status.stages {
@@ -109,7 +109,7 @@ struct ReleaseClient {
     try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
   }
 
-  private func notFound(_ subject: String) -> CommandError {
+  private func notFoundError(_ subject: String) -> CommandError {
     CommandError(
       "\(subject) not found in namespace \(namespace)",
       advice: "list all pipelines with: kubectl get pipelines -A")

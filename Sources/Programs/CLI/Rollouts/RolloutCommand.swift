@@ -29,7 +29,7 @@ extension Command {
       "timeout", .duration, default: "24h", help: "maximum time to wait for the rollout to finish")
     return flags
   } run: { flags, arguments in
-    withRollout(flags, arguments) { session, values in
+    runWithRolloutSession(flags, arguments) { session, values in
       try await session.showStatus(for: values.boolean("watch") ? values.duration("timeout") : nil)
     }
   }
@@ -41,7 +41,7 @@ extension Command {
     flags.declare("full", .boolean, help: "skip all remaining steps, pauses and analysis checks")
     return flags
   } run: { flags, arguments in
-    withRollout(flags, arguments) {
+    runWithRolloutSession(flags, arguments) {
       try await $0.send($1.boolean("full") ? .promoteFully : .promote)
     }
   }
@@ -51,7 +51,7 @@ extension Command {
   ) {
     rolloutFlags("abort")
   } run: { flags, arguments in
-    withRollout(flags, arguments) { session, _ in try await session.send(.abort) }
+    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.abort) }
   }
 
   private static let rolloutRetry = Command(
@@ -59,7 +59,7 @@ extension Command {
   ) {
     rolloutFlags("retry")
   } run: { flags, arguments in
-    withRollout(flags, arguments) { session, _ in try await session.send(.retry) }
+    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.retry) }
   }
 
   private static let rolloutUndo = Command(
@@ -67,14 +67,14 @@ extension Command {
   ) {
     rolloutFlags("undo")
   } run: { flags, arguments in
-    withRollout(flags, arguments) { session, _ in try await session.send(.undo) }
+    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.undo) }
   }
 
   private static let rolloutController = Command(
     "controller", summary: "Run the rollout controller (started by the rollouts add-on)."
   ) {
     var flags = FlagSet(command: "keelson rollout controller")
-    flags.declareAddOnProcess()
+    flags.declareAddOnProcessFlags()
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
@@ -91,11 +91,11 @@ extension Command {
     flags.declare(
       "namespace", letter: "n", .text,
       help: "namespace of the rollout (default: from the kubeconfig context)")
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   }
 
-  private static func withRollout(
+  private static func runWithRolloutSession(
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (RolloutSession, FlagValues) async throws -> Int32
   ) -> Int32 {

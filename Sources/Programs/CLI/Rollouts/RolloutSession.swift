@@ -27,7 +27,7 @@ struct RolloutSession {
   init(_ values: FlagValues, loop: EventLoop) async throws {
     var parts = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
     if parts.count == 2, Self.kinds.contains(parts[0]) { parts.removeFirst() }
-    guard parts.count == 1 else { throw BadFlag("specify the name of one Rollout or Deployment") }
+    guard parts.count == 1 else { throw InvalidFlagError("specify the name of one Rollout or Deployment") }
     api = try values.apiClient(loop: loop)
     let given = PercentEncoding.encoded(values.text("namespace"))
     let namespace = given.isEmpty ? api.context.namespace : given
@@ -58,11 +58,11 @@ struct RolloutSession {
   /// Prints the current status and, with a time limit, each change until the rollout finishes.
   func showStatus(for limit: Duration?) async throws -> Int32 {
     var shown = try await currentState().summary
-    show(shown)
+    printSummary(shown)
     if let limit {
       let finished = try await api.wait(for: address.watchPath, within: limit) { found in
         guard let summary = summary(in: found) else { return found.isEmpty }
-        if summary != shown { show(summary) }
+        if summary != shown { printSummary(summary) }
         shown = summary
         return summary.phase == .healthy || summary.phase == .degraded
       }
@@ -82,18 +82,18 @@ struct RolloutSession {
     if let reason = request.rejectionReason(to: rollout) {
       throw CommandError("\(address.name): \(reason)", advice: summary.message)
     }
-    try await write(request: .string(request.rawValue))
+    try await patchStatus(request: .string(request.rawValue))
     do {
-      show(try await currentState().summary)
+      printSummary(try await currentState().summary)
     } catch {
       // Withdraw the request, so that it does not take effect unexpectedly hours later.
-      try await write(request: .null)
+      try await patchStatus(request: .null)
       throw error
     }
     return 0
   }
 
-  private func write(request: JSONValue) async throws {
+  private func patchStatus(request: JSONValue) async throws {
     try await api.patch(address.path + "/status", merging: ["status": ["request": request]])
   }
 
@@ -111,7 +111,7 @@ struct RolloutSession {
     found.first.flatMap { RolloutSummary(of: $0, deploymentGeneration: generation) }
   }
 
-  private func show(_ summary: RolloutSummary) {
+  private func printSummary(_ summary: RolloutSummary) {
     printOutput("\(summary.phase.rawValue): \(summary.message)")
   }
 }

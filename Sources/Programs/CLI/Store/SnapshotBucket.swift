@@ -3,7 +3,7 @@ import KVStore
 import Linux
 
 /// Reads small buckets of an etcd snapshot for `store import`.
-enum SnapshotBucket {
+enum SnapshotBucketReader {
   @Sendable static func entries(
     in snapshot: borrowing FileDescriptor, bucket: Bytes
   ) throws -> [Bytes: Bytes] {

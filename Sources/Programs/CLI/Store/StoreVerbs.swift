@@ -9,17 +9,17 @@ import StoreCommands
 
 /// Builds the subcommands of `keelson store` from the store client's commands: `lease grant`
 /// becomes a table `lease` with a row `grant`.
-enum StoreVerbs {
+enum StoreSubcommands {
   static var rows: [Command] {
     var rows: [Command] = []
     var groups: [String: [StoreCommand]] = [:]
     for command in StoreCommand.all {
       if command.path.count == 1 {
-        rows.append(row(command, command.path[0]))
+        rows.append(makeSubcommand(command, command.path[0]))
       } else if groups[command.path[0], default: []].isEmpty {
         let group = StoreCommand.all.filter { $0.path.first == command.path[0] }
         groups[command.path[0]] = group
-        rows.append(table(command.path[0], group))
+        rows.append(makeCommandGroup(command.path[0], group))
       }
     }
     return rows + [.completion]
@@ -29,13 +29,13 @@ enum StoreVerbs {
   /// arguments, which would change a key or a value.
   static func rawArguments(_ arguments: [String]) -> [String] {
     guard arguments.contains(where: { $0.contains("\u{FFFD}") }) else { return arguments }
-    return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentText.text($0) }
+    return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentEncoding.encode($0) }
   }
 
-  private static func table(_ name: String, _ commands: [StoreCommand]) -> Command {
+  private static func makeCommandGroup(_ name: String, _ commands: [StoreCommand]) -> Command {
     let table = CommandTable(
       program: "keelson store \(name)", summary: summary(of: name),
-      rows: commands.map { row($0, $0.path[1]) }
+      rows: commands.map { makeSubcommand($0, $0.path[1]) }
         + (name == "snapshot" ? [.snapshotStatus, .snapshotRestore] : []))
     return Command(table, name: name)
   }
@@ -57,7 +57,7 @@ enum StoreVerbs {
     }
   }
 
-  private static func row(_ command: StoreCommand, _ name: String) -> Command {
+  private static func makeSubcommand(_ command: StoreCommand, _ name: String) -> Command {
     let operands: Command.Operands =
       switch command.path {
       case ["get"], ["put"], ["del"], ["watch"]: .storeKeys
@@ -73,7 +73,7 @@ enum StoreVerbs {
   private static func run(_ command: StoreCommand, _ arguments: [String]) -> Int32 {
     do {
       let loop = try EventLoop()
-      let console = CommandConsole.process(loop)
+      let console = CommandConsole.forCurrentProcess(loop)
       return try loop.runBlocking { await command.run(arguments, console) }
     } catch {
       printError("Error: \(error)")
@@ -83,9 +83,9 @@ enum StoreVerbs {
 }
 
 extension CommandConsole {
-  fileprivate static func process(_ loop: EventLoop) -> CommandConsole {
+  fileprivate static func forCurrentProcess(_ loop: EventLoop) -> CommandConsole {
     CommandConsole(
-      loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucket.entries,
+      loop: loop, readPassword: PasswordPrompt.read, readBucket: SnapshotBucketReader.entries,
       environment: environmentVariables(),
       isRoot: Machine.userID == 0,
       isTerminal: StandardStream.output.isTerminal,
@@ -93,15 +93,15 @@ extension CommandConsole {
       writeError: { emit($0, to: .error) },
       lines: standardInputLines,
       readAll: { readStandardInput() },
-      readFile: { (path) throws(CommandFailure) in try read(path) },
+      readFile: { (path) throws(CommandFailure) in try readFileIfExists(path) },
       runProgram: { (arguments, variables) async throws(CommandFailure) in
-        try await execute(arguments, variables)
+        try await runChildProcess(arguments, variables)
       },
       connect: { (configuration) throws(StoreError) in
         try StoreClient(
           endpoints: configuration.endpoints, credentials: configuration.credentials,
           options: configuration.options, loop: loop)
-      }, isListening: LocalStore.Host.process.isListening, decodeRecord: StoredRecord.json)
+      }, isListening: LocalStoreFinder.HostEnvironment.process.isListening, decodeRecord: NetworkRecordFormatter.json)
   }
 
   private static func emit(_ bytes: Bytes, to stream: StandardStream) {
@@ -129,7 +129,7 @@ extension CommandConsole {
     return all.take()
   }
 
-  private static func read(_ path: String) throws(CommandFailure) -> Bytes? {
+  private static func readFileIfExists(_ path: String) throws(CommandFailure) -> Bytes? {
     do {
       return try Files.read(path)
     } catch .notFound {
@@ -156,12 +156,12 @@ extension CommandConsole {
 
   /// Runs a program with this process's standard streams. A dedicated thread waits for it to exit,
   /// so that connections stay alive in the meantime.
-  private static func execute(
+  private static func runChildProcess(
     _ arguments: [String], _ variables: [String]
   ) async throws(CommandFailure) {
     let environment = environmentVariables()
     guard let name = arguments.first else { return }
-    guard let path = Process.find(name, path: environment["PATH"] ?? "/usr/bin:/bin") else {
+    guard let path = Process.findExecutable(name, path: environment["PATH"] ?? "/usr/bin:/bin") else {
       throw CommandFailure(.error, "exec: \"\(name)\": executable file not found in $PATH")
     }
     var specification = ProcessSpecification(path, Array(arguments.dropFirst()))

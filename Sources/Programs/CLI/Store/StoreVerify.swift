@@ -8,7 +8,7 @@ extension Command {
     "verify", summary: "Check the data directory of a stopped member for corruption.",
     operands: .files
   ) {
-    Verification.flags
+    DataDirectoryVerification.flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       let path = values.operands.first ?? values.text("data-dir")
@@ -16,7 +16,7 @@ extension Command {
         printError("Error: specify one data directory to verify, as an argument or with --data-dir")
         return 2
       }
-      let result = Verification(path, values)
+      let result = DataDirectoryVerification(path, values)
       for line in result.damage + result.summary { printOutput(line) }
       for line in result.errors { printError("Error: \(line)") }
       return !result.damage.isEmpty ? 1 : result.errors.isEmpty ? 0 : 2

@@ -8,10 +8,10 @@ extension Command {
   /// failure.
   ///
   /// `usage` has the form `node rm NODE...`, and also determines the allowed number of operands.
-  static func swarm(
+  static func swarmSubcommand(
     _ usage: String, _ summary: String,
     flags declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
-    run body: @escaping @Sendable (SwarmCall) async throws -> Void
+    run body: @escaping @Sendable (SwarmInvocation) async throws -> Void
   ) -> Command {
     let words = usage.split(byte: " ").map(String.init)
     let (verb, operandNames) = (words[1], words.dropFirst(2))
@@ -26,7 +26,7 @@ extension Command {
       var flags = FlagSet(
         command: "keelson \(words[0]) \(verb)", operands: operandNames.joined(separator: " "))
       declare(&flags)
-      flags.declareAPIAccess()
+      flags.declareAPIAccessFlags()
       return flags
     } run: { flags, arguments in
       let (flagArguments, command) =
@@ -40,9 +40,9 @@ extension Command {
             try values.apiClient(loop: loop), output: { printOutput($0) }, warn: { printError($0) })
           do {
             try await body(
-              SwarmCall(values: values, operands: values.operands + command, swarm: swarm))
+              SwarmInvocation(values: values, operands: values.operands + command, swarm: swarm))
             return 0
-          } catch is SwarmCall.AlreadyReported {
+          } catch is SwarmInvocation.AlreadyReportedError {
             return 1
           }
         }
@@ -54,30 +54,30 @@ extension Command {
 
 /// Declares the flags that several Swarm subcommands share.
 enum SwarmFlags {
-  static func format(_ flags: inout FlagSet) {
+  static func declareFormatFlag(_ flags: inout FlagSet) {
     flags.declare(
       "format", .text, default: "table",
       help: "output format: table, json, a Go template, or 'table TEMPLATE'")
   }
 
-  static func list(_ flags: inout FlagSet) {
-    format(&flags)
+  static func declareListFlags(_ flags: inout FlagSet) {
+    declareFormatFlag(&flags)
     flags.declare(
       "filter", letter: "f", .repeated, help: "filter the output by KEY=VALUE, such as name=web")
     flags.declare("quiet", letter: "q", .boolean, help: "print only IDs")
   }
 
-  static func tasks(_ flags: inout FlagSet) {
-    list(&flags)
+  static func declareTaskListFlags(_ flags: inout FlagSet) {
+    declareListFlags(&flags)
     flags.declare("no-trunc", .boolean, help: "do not truncate IDs and errors")
   }
 
-  static func inspect(_ flags: inout FlagSet) {
+  static func declareInspectFlags(_ flags: inout FlagSet) {
     flags.declare("format", letter: "f", .text, help: "output format: json or a Go template")
     flags.declare("pretty", .boolean, help: "print YAML instead of JSON")
   }
 
-  static func wait(_ flags: inout FlagSet, detaches: Bool = false) {
+  static func declareWaitFlags(_ flags: inout FlagSet, detaches: Bool = false) {
     flags.declare(
       "detach", letter: "d", .boolean, default: "\(detaches)",
       help: "exit immediately instead of waiting for the service tasks to start or stop")
@@ -87,7 +87,7 @@ enum SwarmFlags {
       help: "maximum time to wait for the tasks of each service to start or stop")
   }
 
-  static func registry(_ flags: inout FlagSet) {
+  static func declareRegistryFlags(_ flags: inout FlagSet) {
     flags.declare(
       "with-registry-auth", .boolean,
       help: "ignored (accepted for Docker compatibility); to configure registry credentials, "

@@ -5,7 +5,7 @@ import DockerCore
 import Linux
 
 extension Command {
-  static let serviceLogs = swarm("service logs SERVICE", "Print the logs of a service's tasks.") {
+  static let serviceLogs = swarmSubcommand("service logs SERVICE", "Print the logs of a service's tasks.") {
     flags in
     flags.declare(
       "follow", letter: "f", .boolean, help: "stream the logs, including those of new tasks")
@@ -23,22 +23,22 @@ extension Command {
     var logs = call.swarm.logs(of: service.spec, output: printLogLine)
     logs.tailLines = UInt32(values.text("tail")).map(Int.init)
     guard logs.tailLines != nil || values.text("tail") == "all" else {
-      throw BadFlag("--tail: expected a number of lines, or \"all\"")
+      throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
     }
-    logs.sinceTime = values.isGiven("since") ? try time(since: values.text("since")).rfc3339 : nil
+    logs.sinceTime = values.isGiven("since") ? try parseTime(since: values.text("since")).rfc3339 : nil
     logs.showsTimes = values.boolean("timestamps")
     logs.awaitsMore = true
     logs.prefix = { values.boolean("raw") ? "" : "\($0.pod)@\($0.node)    | " }
     if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
   }
 
-  static func time(since text: String) throws(BadFlag) -> WallTime {
+  static func parseTime(since text: String) throws(InvalidFlagError) -> WallTime {
     if let ago = Duration(goText: text) {
       return WallTime(milliseconds: max(0, Machine.wallTime().milliseconds - ago.milliseconds))
     }
     guard let time = ["", "Z", "T00:00:00Z"].compactMap({ WallTime(rfc3339: text + $0) }).first
     else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--since: expected a time such as 2026-01-02T13:23:37Z, or a duration such as 42m")
     }
     return time

@@ -11,7 +11,7 @@ extension Command {
       rows: [stackDeploy, stackList, stackTasks, stackServices, stackRemove]),
     name: "stack")
 
-  private static let stackDeploy = swarm("stack deploy STACK", "Create or update a stack.") {
+  private static let stackDeploy = swarmSubcommand("stack deploy STACK", "Create or update a stack.") {
     flags in
     flags.declare(
       "compose-file", letter: "c", .repeated,
@@ -22,58 +22,58 @@ extension Command {
       "resolve-image", .text, default: "always",
       help: "when to pull an image tagged `latest` again if it is already on the node: "
         + "\"always\" or \"never\"")
-    SwarmFlags.wait(&flags, detaches: true)
-    SwarmFlags.registry(&flags)
+    SwarmFlags.declareWaitFlags(&flags, detaches: true)
+    SwarmFlags.declareRegistryFlags(&flags)
   } run: { call in
     var loader = try ProjectLoader.forCurrentProcess()
-    (loader.name, loader.files) = (call.operands[0], call.values.list("compose-file"))
+    (loader.name, loader.files) = (call.operands[0], call.values.listValue("compose-file"))
     guard !loader.files.isEmpty else {
       throw CommandError("specify a compose file with --compose-file")
     }
     let project = try Project(loader.load())
     let stack = try Stack(
-      call.operands[0], project: project, contents: loader.contents(of: project),
+      call.operands[0], project: project, contents: loader.secretAndConfigContents(of: project),
       resolvesImages: call.values.text("resolve-image") != "never")
     try call.report(loader.warnings + stack.findings)
-    try await call.converge(call.swarm.deploy(stack, prunes: call.values.boolean("prune")))
+    try await call.waitForConvergence(call.swarm.deploy(stack, prunes: call.values.boolean("prune")))
   }
 
-  private static let stackList = swarm("stack ls", "List the stacks.", flags: SwarmFlags.format) {
+  private static let stackList = swarmSubcommand("stack ls", "List the stacks.", flags: SwarmFlags.declareFormatFlag) {
     call in
-    let listing = Listing(stacksOf: try await call.swarm.services())
+    let listing = DockerTable(stacksOf: try await call.swarm.services())
     for line in try listing.lines(format: call.values.text("format")) { printOutput(line) }
   }
 
-  private static let stackTasks = swarm(
-    "stack ps STACK", "List a stack's tasks.", flags: SwarmFlags.tasks
+  private static let stackTasks = swarmSubcommand(
+    "stack ps STACK", "List a stack's tasks.", flags: SwarmFlags.declareTaskListFlags
   ) { call in
     let tasks = try await call.swarm.tasks(of: call.stackServices())
     guard !tasks.isEmpty else { throw CommandError("nothing found in stack: \(call.operands[0])") }
-    try call.list(tasks: tasks)
+    try call.printList(tasks: tasks)
   }
 
-  private static let stackServices = swarm(
-    "stack services STACK", "List a stack's services.", flags: SwarmFlags.list
+  private static let stackServices = swarmSubcommand(
+    "stack services STACK", "List a stack's services.", flags: SwarmFlags.declareListFlags
   ) { call in
     let services = try await call.stackServices()
     guard !services.isEmpty else {
       return printError("Nothing found in stack: \(call.operands[0])")
     }
-    try call.list(services, truncates: true)
+    try call.printList(services, truncates: true)
   }
 
-  private static let stackRemove = swarm(
+  private static let stackRemove = swarmSubcommand(
     "stack rm STACK...", "Remove stacks, but not their volumes."
   ) { flags in
-    SwarmFlags.wait(&flags, detaches: true)
+    SwarmFlags.declareWaitFlags(&flags, detaches: true)
   } run: { call in
     let awaited = call.values.boolean("detach") ? [] : try await call.stackServices()
-    try await call.forEach(call.operands) { try await call.swarm.remove(stack: $0) }
+    try await call.forEachContinuingOnError(call.operands) { try await call.swarm.remove(stack: $0) }
     try await call.swarm.awaitTermination(of: awaited, within: call.values.duration("timeout"))
   }
 }
 
-extension SwarmCall {
+extension SwarmInvocation {
   fileprivate func stackServices() async throws -> [SwarmService] {
     try await swarm.services().filter { $0.spec.stack.map(operands.contains) ?? false }
   }

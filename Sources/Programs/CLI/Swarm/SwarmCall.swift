@@ -6,16 +6,16 @@ import JSON
 import Linux
 
 /// One invocation of a Swarm subcommand, with the shared output and wait functions.
-struct SwarmCall: Sendable {
+struct SwarmInvocation: Sendable {
   let values: FlagValues
   let operands: [String]
   let swarm: SwarmSession
 
   /// The errors have already been printed, so the command only has to exit with a failure code.
-  struct AlreadyReported: Error {}
+  struct AlreadyReportedError: Error {}
 
   /// Continues after an element fails, as Docker does, and throws at the end.
-  func forEach<Element>(_ elements: [Element], _ body: (Element) async throws -> Void) async throws
+  func forEachContinuingOnError<Element>(_ elements: [Element], _ body: (Element) async throws -> Void) async throws
   {
     var hasFailed = false
     for element in elements {
@@ -26,30 +26,30 @@ struct SwarmCall: Sendable {
         hasFailed = true
       }
     }
-    if hasFailed { throw AlreadyReported() }
+    if hasFailed { throw AlreadyReportedError() }
   }
 
   /// Prints the findings, and throws if one of them is an error.
   func report(_ findings: [ComposeFinding]) throws {
     for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
-    if findings.contains(where: \.isError) { throw AlreadyReported() }
+    if findings.contains(where: \.isError) { throw AlreadyReportedError() }
   }
 
-  func list<Row: SwarmResource>(
-    _ all: [Row], columns: Listing.Columns = Row.columns, truncates: Bool = false
+  func printList<Row: SwarmResource>(
+    _ all: [Row], columns: DockerTable.Columns = Row.columns, truncates: Bool = false
   ) throws {
     let now = Machine.wallTime()
-    var listing = Listing(
-      columns, rows: try all.filtered(by: values.repeated("filter")).map { $0.row(now: now) })
-    if truncates { listing.truncate() }
+    var listing = DockerTable(
+      columns, rows: try all.filtered(by: values.repeatedValues("filter")).map { $0.tableRow(now: now) })
+    if truncates { listing.truncateIDsAndErrors() }
     let format = values.boolean("quiet") ? "{{.ID}}" : values.text("format")
     for line in try listing.lines(format: format) { printOutput(line) }
   }
 
-  func list(tasks: [SwarmTask]) throws { try list(tasks, truncates: !values.boolean("no-trunc")) }
+  func printList(tasks: [SwarmTask]) throws { try printList(tasks, truncates: !values.boolean("no-trunc")) }
 
   /// Prints what `find` returns for each operand.
-  func inspect(_ find: (String) throws -> JSONValue) async throws {
+  func printInspectOutput(_ find: (String) throws -> JSONValue) async throws {
     var found: [JSONValue] = []
     let (format, isPretty) = (values.text("format"), values.boolean("pretty"))
     let printsArray = !isPretty && ["", "json"].contains(format)
@@ -58,26 +58,26 @@ struct SwarmCall: Sendable {
         printOutput(JSONValue.array(found).text(format.isEmpty ? .indented : .compact))
       }
     }
-    try await forEach(operands) { reference in
+    try await forEachContinuingOnError(operands) { reference in
       let object = try find(reference)
       found.append(object)
       if printsArray { return }
-      printOutput(isPretty ? object.yaml : try Listing.lines(of: [object], format: format).joined())
+      printOutput(isPretty ? object.yaml : try DockerTable.lines(of: [object], format: format).joined())
     }
   }
 
-  func converge(_ plans: [ServicePlan]) async throws {
+  func waitForConvergence(_ plans: [ServicePlan]) async throws {
     if values.boolean("detach") { return }
-    try await forEach(plans) {
-      try await swarm.converge(
+    try await forEachContinuingOnError(plans) {
+      try await swarm.waitForConvergence(
         $0, within: values.duration("timeout"), isQuiet: values.boolean("quiet"))
     }
   }
 
   /// Reads a file, or standard input for `-`.
-  func read(_ path: String) throws -> Bytes {
+  func readFileOrStandardInput(_ path: String) throws -> Bytes {
     do {
-      return path == "-" ? try ManifestFiles.standardInput() : try Files.read(path)
+      return path == "-" ? try ManifestFiles.readStandardInput() : try Files.read(path)
     } catch {
       throw CommandError("cannot read \(path): \(error)")
     }

@@ -4,35 +4,35 @@ import Docker
 import DockerCore
 
 extension Command {
-  static let secret = fileVerbs(.secret)
-  static let config = fileVerbs(.config)
+  static let secret = makeFileCommandGroup(.secret)
+  static let config = makeFileCommandGroup(.config)
 
-  private static func fileVerbs(_ kind: SwarmFile.Kind) -> Command {
+  private static func makeFileCommandGroup(_ kind: SwarmSecretOrConfig.Kind) -> Command {
     let noun = kind.rawValue
-    let create = swarm(
+    let create = swarmSubcommand(
       "\(noun) create NAME FILE|-", "Create a \(noun) from a file or standard input."
     ) { flags in
       flags.declare("label", letter: "l", .repeated, help: "a label for the \(noun), as KEY=VALUE")
     } run: { call in
-      let file = try SwarmFile(
-        kind, name: call.operands[0], labels: call.values.repeated("label"),
-        content: call.read(call.operands[1]))
+      let file = try SwarmSecretOrConfig(
+        kind, name: call.operands[0], labels: call.values.repeatedValues("label"),
+        content: call.readFileOrStandardInput(call.operands[1]))
       printOutput(try await call.swarm.create(file))
     }
-    let list = swarm("\(noun) ls", "List the \(noun)s.", flags: SwarmFlags.list) { call in
-      let columns = kind == .secret ? SwarmFile.secretColumns : SwarmFile.columns
-      try call.list(await call.swarm.files(kind), columns: columns)
+    let list = swarmSubcommand("\(noun) ls", "List the \(noun)s.", flags: SwarmFlags.declareListFlags) { call in
+      let columns = kind == .secret ? SwarmSecretOrConfig.secretColumns : SwarmSecretOrConfig.columns
+      try call.printList(await call.swarm.files(kind), columns: columns)
     }
-    let inspect = swarm(
+    let inspect = swarmSubcommand(
       "\(noun) inspect NAME...", "Show detailed information about \(noun)s.",
-      flags: SwarmFlags.inspect
+      flags: SwarmFlags.declareInspectFlags
     ) { call in
       let files = try await call.swarm.files(kind)
-      try await call.inspect { try files.find(noun, $0).inspection }
+      try await call.printInspectOutput { try files.findByNameOrID(noun, $0).inspection }
     }
-    let remove = swarm("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") { call in
-      try await call.forEach(call.operands) { reference in
-        try await call.swarm.remove(call.swarm.files(kind).find(noun, reference))
+    let remove = swarmSubcommand("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") { call in
+      try await call.forEachContinuingOnError(call.operands) { reference in
+        try await call.swarm.remove(call.swarm.files(kind).findByNameOrID(noun, reference))
         printOutput(reference)
       }
     }

@@ -11,7 +11,7 @@ extension Command {
   static let gone = Command(
     "gone", summary: "Show the logs, exit codes and events of deleted pods."
   ) {
-    var flags = FlagSet.ofReport("gone", operands: "[POD | KIND/OWNER]", isNamespaced: true)
+    var flags = FlagSet.reportFlags("gone", operands: "[POD | KIND/OWNER]", isNamespaced: true)
     flags.declare(
       "limit", .text,
       help: "maximum number of pods to show (default 500, or 5 if you specify a pod name)")
@@ -26,7 +26,7 @@ extension Command {
   private static func showDeletedPods(_ values: FlagValues, by client: APIClient) async throws
     -> Int32
   {
-    let query = try DeletedPodQuery(values, namespace: values.reportedNamespace(of: client))
+    let query = try DeletedPodQuery(values, namespace: values.selectedNamespace(of: client))
     guard let response = try await client.get(query.apiTarget), let list = DeletedPodList(response)
     else {
       throw CommandError(
@@ -36,25 +36,25 @@ extension Command {
     let scope = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
     let now = Machine.wallTime()
     guard !query.name.isEmpty else {
-      let report = CommandReport.listing(list, showsNamespaces: query.namespace.isEmpty, now: now)
+      let report = CommandReport.listReport(list, showsNamespaces: query.namespace.isEmpty, now: now)
       try values.show(
         report, ifEmpty: "No matching pods were deleted from \(scope) in the last 24 hours.")
       return 0
     }
     let emptyMessage = "No pod \"\(query.name)\" was deleted from \(scope) in the last 24 hours."
-    try values.show(.describing(list, now: now), ifEmpty: emptyMessage)
+    try values.show(.detailReport(list, now: now), ifEmpty: emptyMessage)
     return list.pods.isEmpty ? 1 : 0
   }
 }
 
 extension DeletedPodQuery {
-  fileprivate init(_ values: FlagValues, namespace: String) throws(BadFlag) {
+  fileprivate init(_ values: FlagValues, namespace: String) throws(InvalidFlagError) {
     var parameters = ["labelSelector": values.text("selector")]
     if values.isGiven("limit") { parameters["limit"] = values.text("limit") }
     var name = try values.optionalOperand()
     if name.contains(byte: "/") {
       let parts = name.split(byte: "/").map(String.init)
-      guard parts.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
+      guard parts.count == 2 else { throw InvalidFlagError("expected KIND/NAME, not \"\(name)\"") }
       // A custom kind must be given by its kind name, because its definition may also have been
       // deleted.
       let kind = ResourceTable.kubernetes.resource(named: parts[0])?.kind.name ?? parts[0]
@@ -62,12 +62,12 @@ extension DeletedPodQuery {
       if name.isEmpty { parameters["owner"] = "\(kind)/\(parts[1])" }
     }
     guard name.isEmpty || !namespace.isEmpty else {
-      throw BadFlag("a pod name cannot be combined with -A; specify its namespace with -n")
+      throw InvalidFlagError("a pod name cannot be combined with -A; specify its namespace with -n")
     }
     do {
       try self.init(namespace: namespace, name: name) { parameters[$0] }
     } catch {
-      throw BadFlag(error.message)
+      throw InvalidFlagError(error.message)
     }
   }
 }

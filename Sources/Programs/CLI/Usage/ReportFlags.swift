@@ -7,7 +7,7 @@ import KubeClientCore
 
 extension FlagSet {
   /// Returns the flags that `top` and `gone` share.
-  static func ofReport(_ command: String, operands: String, isNamespaced: Bool) -> FlagSet {
+  static func reportFlags(_ command: String, operands: String, isNamespaced: Bool) -> FlagSet {
     var flags = FlagSet(command: "keelson \(command)", operands: operands)
     if isNamespaced {
       flags.declare(
@@ -18,7 +18,7 @@ extension FlagSet {
     flags.declare(
       "selector", letter: "l", .text, help: "label selector to filter by, such as app=web")
     flags.declareReportOutput()
-    flags.declareAPIAccess()
+    flags.declareAPIAccessFlags()
     return flags
   }
 
@@ -31,24 +31,24 @@ extension FlagSet {
 
 extension FlagValues {
   /// Returns the namespace that a report's flags select, or an empty string for all namespaces.
-  func reportedNamespace(of client: APIClient) -> String {
+  func selectedNamespace(of client: APIClient) -> String {
     if boolean("all-namespaces") { return "" }
     return text("namespace").isEmpty ? client.context.namespace : text("namespace")
   }
 
   /// Returns the single operand, or an empty string if there is none.
-  func optionalOperand() throws(BadFlag) -> String {
-    guard operands.count <= 1 else { throw BadFlag("unexpected argument \"\(operands[1])\"") }
+  func optionalOperand() throws(InvalidFlagError) -> String {
+    guard operands.count <= 1 else { throw InvalidFlagError("unexpected argument \"\(operands[1])\"") }
     return operands.first ?? ""
   }
 
   /// Prints the report in the format that `--output` specifies.
-  func show(_ report: CommandReport, ifEmpty emptyMessage: String) throws(BadFlag) {
+  func show(_ report: CommandReport, ifEmpty emptyMessage: String) throws(InvalidFlagError) {
     switch text("output") {
     case "json": printOutput(report.json.text(.indented))
     case "" where report.text.isEmpty: printError(emptyMessage)
     case "": printOutput(report.text, terminator: "")
-    case let other: throw BadFlag("--output: expected json, not \"\(other)\"")
+    case let other: throw InvalidFlagError("--output: expected json, not \"\(other)\"")
     }
     report.notes.forEach(printError)
   }

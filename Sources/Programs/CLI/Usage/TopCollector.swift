@@ -9,7 +9,7 @@ import Objects
 import Transport
 
 /// Fetches the objects and the metrics that `keelson top` shows.
-struct TopCollector: Sendable {
+struct TopMetricsCollector: Sendable {
   let client: APIClient
   /// An empty name or selector matches all objects.
   let name: String
@@ -17,19 +17,19 @@ struct TopCollector: Sendable {
 
   private static let requestsMax = 32
 
-  func nodes() async throws -> [NodeResourceSummary] {
-    let nodes = try await selected("nodes")
+  func fetchNodeSummaries() async throws -> [NodeResourceSummary] {
+    let nodes = try await listSelectedObjects("nodes")
     let pods = try await client.list("/api/v1/pods")
     let ready = nodes.compactMap(\.object).filter { NodeSummary($0).isReady }
-    let measured = await measure("nodes", on: Set(ready.map { ObjectMeta(of: $0).name }))
-    return NodeResourceSummary.all(of: nodes, pods: pods, measured: measured)
+    let measured = await fetchUsage("nodes", on: Set(ready.map { ObjectMeta(of: $0).name }))
+    return NodeResourceSummary.summaries(of: nodes, pods: pods, measured: measured)
   }
 
   /// An empty namespace means all namespaces.
-  func pods(in namespace: String) async throws -> [PodResourceSummary] {
+  func fetchPodSummaries(in namespace: String) async throws -> [PodResourceSummary] {
     let path = namespace.isEmpty ? "pods" : "namespaces/\(PercentEncoding.encoded(namespace))/pods"
-    let pods = try await selected(path)
-    let measured = await measure(path, on: Set(pods.compactMap { $0["spec"]?["nodeName"]?.string }))
+    let pods = try await listSelectedObjects(path)
+    let measured = await fetchUsage(path, on: Set(pods.compactMap { $0["spec"]?["nodeName"]?.string }))
     return pods.compactMap { PodResourceSummary($0, measured: measured) }
   }
 
@@ -40,11 +40,11 @@ struct TopCollector: Sendable {
     return query.encoded
   }
 
-  private func selected(_ collection: String) async throws -> [JSONValue] {
+  private func listSelectedObjects(_ collection: String) async throws -> [JSONValue] {
     do {
       _ = try LabelSelector(parsing: selector)
     } catch {
-      throw BadFlag("--selector: \(error)")
+      throw InvalidFlagError("--selector: \(error)")
     }
     let objects = try await client.list("/api/v1/\(collection)\(query)")
     if objects.isEmpty, !name.isEmpty { throw CommandError("\(collection)/\(name) not found") }
@@ -52,8 +52,8 @@ struct TopCollector: Sendable {
   }
 
   /// Fetches usage. Failed measurements are omitted, because requests are useful without them.
-  private func measure(_ collection: String, on nodes: Set<String>) async -> Measurements {
-    var measured = Measurements()
+  private func fetchUsage(_ collection: String, on nodes: Set<String>) async -> UsageMeasurements {
+    var measured = UsageMeasurements()
     do {
       let all = try await client.list("/apis/metrics.k8s.io/v1beta1/\(collection)\(query)")
       for metrics in all { measured.add(metrics: metrics) }
@@ -65,7 +65,7 @@ struct TopCollector: Sendable {
         if index >= Self.requestsMax, let (node, summary) = await group.next() {
           measured.add(summary: summary, of: node)
         }
-        group.addTask { (node, await summary(of: node)) }
+        group.addTask { (node, await fetchStatsSummary(of: node)) }
       }
       for await (node, summary) in group { measured.add(summary: summary, of: node) }
     }
@@ -73,7 +73,7 @@ struct TopCollector: Sendable {
   }
 
   /// Returns null if the node does not respond, or the user is not authorized to query it.
-  private func summary(of node: String) async -> JSONValue {
+  private func fetchStatsSummary(of node: String) async -> JSONValue {
     do {
       let path = "/api/v1/nodes/\(node)/proxy/stats/summary"
       let response = try await client.send("GET", path, timeout: .seconds(5))

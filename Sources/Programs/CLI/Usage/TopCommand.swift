@@ -14,10 +14,10 @@ extension Command {
   private static let topPool = Command(
     "pool", summary: "Show resource capacity, requests and usage for the whole cluster."
   ) {
-    .ofReport("top pool", operands: "", isNamespaced: false)
+    .reportFlags("top pool", operands: "", isNamespaced: false)
   } run: { flags, arguments in
     runTop(flags, arguments) { values, collector in
-      try values.show(.pool(of: try await collector.nodes()), ifEmpty: "No nodes found.")
+      try values.show(.totalsReport(of: try await collector.fetchNodeSummaries()), ifEmpty: "No nodes found.")
     }
   }
 
@@ -25,7 +25,7 @@ extension Command {
     "nodes", aliases: ["node", "no"],
     summary: "Show the resource capacity, requests and usage of each node."
   ) {
-    var flags = FlagSet.ofReport("top nodes", operands: "[NAME]", isNamespaced: false)
+    var flags = FlagSet.reportFlags("top nodes", operands: "[NAME]", isNamespaced: false)
     flags.declare(
       "sort-by", .text,
       help: "column to sort by: \(nodeOrders), such as memory.free; a resource name alone "
@@ -33,9 +33,9 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runTop(flags, arguments) { values, collector in
-      let order = try topOrder(values, ofPods: false)
-      let nodes = try await collector.nodes()
-      try values.show(.nodes(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
+      let order = try topSortOrder(values, ofPods: false)
+      let nodes = try await collector.fetchNodeSummaries()
+      try values.show(.nodesReport(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
     }
   }
 
@@ -43,7 +43,7 @@ extension Command {
     "pods", aliases: ["pod", "po"],
     summary: "Show the resource usage, requests and limits of each pod."
   ) {
-    var flags = FlagSet.ofReport("top pods", operands: "[NAME]", isNamespaced: true)
+    var flags = FlagSet.reportFlags("top pods", operands: "[NAME]", isNamespaced: true)
     flags.declare(
       "sort-by", .text,
       help: "column to sort by: \(podOrders), such as cpu.limit; a resource name alone "
@@ -51,11 +51,11 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runTop(flags, arguments) { values, collector in
-      let order = try topOrder(values, ofPods: true)
-      let namespace = values.reportedNamespace(of: collector.client)
-      let pods = try await collector.pods(in: namespace)
+      let order = try topSortOrder(values, ofPods: true)
+      let namespace = values.selectedNamespace(of: collector.client)
+      let pods = try await collector.fetchPodSummaries(in: namespace)
       try values.show(
-        .pods(order?.sorted(pods) ?? pods, showsNamespaces: namespace.isEmpty),
+        .podsReport(order?.sorted(pods) ?? pods, showsNamespaces: namespace.isEmpty),
         ifEmpty: namespace.isEmpty ? "No pods found." : "No pods found in \(namespace).")
     }
   }
@@ -65,22 +65,22 @@ extension Command {
   private static let podOrders =
     "cpu, memory or storage, optionally followed by .requested or .limit"
 
-  private static func topOrder(_ values: FlagValues, ofPods: Bool) throws(BadFlag) -> TopSortOrder?
+  private static func topSortOrder(_ values: FlagValues, ofPods: Bool) throws(InvalidFlagError) -> TopSortOrder?
   {
     guard values.isGiven("sort-by") else { return nil }
     guard let order = TopSortOrder(values.text("sort-by"), ofPods: ofPods) else {
-      throw BadFlag("--sort-by: expected \(ofPods ? podOrders : nodeOrders)")
+      throw InvalidFlagError("--sort-by: expected \(ofPods ? podOrders : nodeOrders)")
     }
     return order
   }
 
   private static func runTop(
     _ flags: FlagSet, _ arguments: [String],
-    _ body: @escaping @Sendable (FlagValues, TopCollector) async throws -> Void
+    _ body: @escaping @Sendable (FlagValues, TopMetricsCollector) async throws -> Void
   ) -> Int32 {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
-        let collector = TopCollector(
+        let collector = TopMetricsCollector(
           client: try values.apiClient(loop: loop), name: try values.optionalOperand(),
           selector: values.text("selector"))
         try await body(values, collector)

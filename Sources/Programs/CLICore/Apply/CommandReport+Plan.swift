@@ -2,18 +2,18 @@ public import JSON
 import KubeClientCore
 
 extension CommandReport {
-  public static func plan(_ json: JSONValue) -> CommandReport {
-    var text = objects(json.at("changes"))
-    if json["unchanged"] != 0 { text += "unchanged objects: \(json.text("unchanged"))\n" }
-    text += section("Pods", json.at("workloads").elements.compactMap(pods))
-    text += section("Warnings", json.texts("warnings"))
-    text += section("Problems", json.texts("problems"))
-    text += section("Not predicted", json.texts("unknowns"))
+  public static func planReport(_ json: JSONValue) -> CommandReport {
+    var text = formatObjectChanges(json.at("changes"))
+    if json["unchanged"] != 0 { text += "unchanged objects: \(json.memberText("unchanged"))\n" }
+    text += formatSection("Pods", json.at("workloads").elements.compactMap(podChangesText))
+    text += formatSection("Warnings", json.stringArrayMember("warnings"))
+    text += formatSection("Problems", json.stringArrayMember("problems"))
+    text += formatSection("Not predicted", json.stringArrayMember("unknowns"))
     return CommandReport(text: text, json: json)
   }
 
-  static func pods(of workload: JSONValue) -> String? {
-    let (stopped, started) = (workload.texts("stopped"), Int(workload["started"]?.int64 ?? 0))
+  static func podChangesText(of workload: JSONValue) -> String? {
+    let (stopped, started) = (workload.stringArrayMember("stopped"), Int(workload["started"]?.int64 ?? 0))
     let restarted = min(stopped.count, started)
     let counts = [
       (restarted, "restarted"), (stopped.count - restarted, "stopped"),

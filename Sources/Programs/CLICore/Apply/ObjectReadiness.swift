@@ -24,7 +24,7 @@ public enum ObjectReadiness: Equatable, Sendable {
       // Otherwise an automatic rollback would count as a successful rollout.
       self = .failed("rolled back, or changed by another client")
     } else if kind == .persistentVolumeClaim {
-      self = Self.claim(object, lateBindingClasses: lateBindingClasses)
+      self = Self.claimReadiness(object, lateBindingClasses: lateBindingClasses)
     } else {
       self = Self.readiness(of: object, kind)
     }
@@ -45,25 +45,25 @@ public enum ObjectReadiness: Equatable, Sendable {
   private static func readiness(of object: JSONValue, _ kind: Kind) -> ObjectReadiness {
     switch kind {
     case .deployment, .statefulSet, .daemonSet, .replicaSet, .replicationController:
-      object.isObserved ? workload(object, kind) : unobserved
-    case .pod: pod(object)
-    case .job: job(object)
+      object.isObserved ? workloadReadiness(object, kind) : unobserved
+    case .pod: podReadiness(object)
+    case .job: jobReadiness(object)
     case .service where object.at("spec", "type") == "LoadBalancer":
       object.at("status", "loadBalancer", "ingress").elements.isEmpty
         ? .waiting("no load balancer address yet") : ready
-    case .customResourceDefinition: condition("Established", of: object)
-    case _ where kind.plural == "apiservices": condition("Available", of: object)
-    case _ where kind.group == "keelson.dev" && kind.plural == "rollouts": rollout(object)
+    case .customResourceDefinition: conditionReadiness("Established", of: object)
+    case _ where kind.plural == "apiservices": conditionReadiness("Available", of: object)
+    case _ where kind.group == "keelson.dev" && kind.plural == "rollouts": rolloutReadiness(object)
     case _ where object.condition("Ready").isNull: ready
     case _:
       object.isObserved || object.at("status", "observedGeneration").isNull
-        ? condition("Ready", of: object) : unobserved
+        ? conditionReadiness("Ready", of: object) : unobserved
     }
   }
 
   /// The rules of `kubectl rollout status`.
-  private static func workload(_ object: JSONValue, _ kind: Kind) -> ObjectReadiness {
-    func count(_ field: String) -> Int64 { object.at("status", field).int64 ?? 0 }
+  private static func workloadReadiness(_ object: JSONValue, _ kind: Kind) -> ObjectReadiness {
+    func statusCount(_ field: String) -> Int64 { object.at("status", field).int64 ?? 0 }
     let progress = object.condition("Progressing")
     if progress.at("reason") == "ProgressDeadlineExceeded" {
       return .failed(progress.at("message").string ?? "progress deadline exceeded")
@@ -71,12 +71,12 @@ public enum ObjectReadiness: Equatable, Sendable {
     let (desired, current, updated, available) =
       kind == .daemonSet
       ? (
-        count("desiredNumberScheduled"), count("currentNumberScheduled"),
-        count("updatedNumberScheduled"), count("numberAvailable")
+        statusCount("desiredNumberScheduled"), statusCount("currentNumberScheduled"),
+        statusCount("updatedNumberScheduled"), statusCount("numberAvailable")
       )
       : (
-        object.at("spec", "replicas").int64 ?? 1, count("replicas"), count("updatedReplicas"),
-        count("availableReplicas")
+        object.at("spec", "replicas").int64 ?? 1, statusCount("replicas"), statusCount("updatedReplicas"),
+        statusCount("availableReplicas")
       )
     let strategy = object.at("spec", "updateStrategy")
     let updatesPods = kind == .deployment || strategy.at("type") == "RollingUpdate"
@@ -87,7 +87,7 @@ public enum ObjectReadiness: Equatable, Sendable {
     return available < desired ? .waiting("\(available) of \(desired) pods available") : ready
   }
 
-  private static func pod(_ pod: JSONValue) -> ObjectReadiness {
+  private static func podReadiness(_ pod: JSONValue) -> ObjectReadiness {
     let phase = pod.at("status", "phase").string ?? "Pending"
     if phase == "Succeeded" { return .done("completed") }
     if phase == "Failed" {
@@ -104,7 +104,7 @@ public enum ObjectReadiness: Equatable, Sendable {
     return .waiting(reason ?? (phase == "Running" ? "running, but not ready" : phase))
   }
 
-  private static func job(_ job: JSONValue) -> ObjectReadiness {
+  private static func jobReadiness(_ job: JSONValue) -> ObjectReadiness {
     if job.condition("Complete").at("status") == "True" { return .done("completed") }
     let failure = job.condition("Failed")
     if failure.at("status") == "True" { return .failed(failure.at("message").string ?? "") }
@@ -113,7 +113,7 @@ public enum ObjectReadiness: Equatable, Sendable {
     return .waiting("\(succeeded) of \(job.at("spec", "completions").int64 ?? 1) pods completed")
   }
 
-  private static func claim(_ claim: JSONValue, lateBindingClasses: Set<String>) -> ObjectReadiness
+  private static func claimReadiness(_ claim: JSONValue, lateBindingClasses: Set<String>) -> ObjectReadiness
   {
     if claim.at("status", "phase") == "Bound" { return .done("bound") }
     if claim.at("status", "phase") == "Lost" { return .failed("its volume is lost") }
@@ -123,14 +123,14 @@ public enum ObjectReadiness: Equatable, Sendable {
       ? .done("will be bound when a pod uses it") : .waiting("not bound to a volume")
   }
 
-  private static func rollout(_ rollout: JSONValue) -> ObjectReadiness {
+  private static func rolloutReadiness(_ rollout: JSONValue) -> ObjectReadiness {
     guard rollout.isObserved else { return unobserved }
     let phase = rollout.at("status", "phase").string ?? "Progressing"
     let message = rollout.at("status", "message").string ?? phase
     return phase == "Healthy" ? ready : phase == "Degraded" ? .failed(message) : .waiting(message)
   }
 
-  private static func condition(_ type: String, of object: JSONValue) -> ObjectReadiness {
+  private static func conditionReadiness(_ type: String, of object: JSONValue) -> ObjectReadiness {
     let condition = object.condition(.string(type))
     return condition.at("status") == "True"
       ? ready : .waiting(condition.at("message").string ?? "the condition \(type) is not true")

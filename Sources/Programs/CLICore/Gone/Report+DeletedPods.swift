@@ -5,20 +5,20 @@ import Schemas
 
 extension CommandReport {
   /// Returns a table with a row for each deleted pod.
-  public static func listing(_ list: DeletedPodList, showsNamespaces: Bool, now: WallTime)
+  public static func listReport(_ list: DeletedPodList, showsNamespaces: Bool, now: WallTime)
     -> CommandReport
   {
     let heading = [
       "NAMESPACE", "NAME", "END", "RESTARTS", "PEAK-CPU", "PEAK-MEMORY", "GONE", "NODE", "OWNER",
     ]
     let first = showsNamespaces ? 0 : 1
-    let rows = list.pods.map { Array($0.row(now: now)[first...]) }
-    return CommandReport(list, text: table(Array(heading[first...]), rows))
+    let rows = list.pods.map { Array($0.tableRow(now: now)[first...]) }
+    return CommandReport(list, text: formatTable(Array(heading[first...]), rows))
   }
 
   /// Returns the full record of each pod. The newest is last, so that it stays visible in a
   /// terminal.
-  public static func describing(_ list: DeletedPodList, now: WallTime) -> CommandReport {
+  public static func detailReport(_ list: DeletedPodList, now: WallTime) -> CommandReport {
     let texts = list.pods.reversed().map { $0.description(now: now) }
     return CommandReport(list, text: texts.joined(separator: "\n\n"))
   }
@@ -37,13 +37,13 @@ extension CommandReport {
 }
 
 extension DeletedPod {
-  fileprivate func row(now: WallTime) -> [String] {
+  fileprivate func tableRow(now: WallTime) -> [String] {
     let restarts = containers.map { ($0.attempts.last?.number ?? 1) - 1 }.sum
     let peaks = containers.compactMap(\.peak)
     let peak = peaks.isEmpty ? nil : peaks.reduce(.zero, +)
     return [
-      namespace, name, terminationReason, "\(restarts)", TopResource.cpu.text(peak?.cpu.milliValue),
-      TopResource.memory.text(peak?.memoryBytes), span(from: deletedAt, to: now), node,
+      namespace, name, terminationReason, "\(restarts)", TopResource.cpu.formatAmount(peak?.cpu.milliValue),
+      TopResource.memory.formatAmount(peak?.memoryBytes), durationText(from: deletedAt, to: now), node,
       owner.isEmpty ? "<none>" : workload,
     ]
   }
@@ -66,14 +66,14 @@ extension DeletedPod {
       ["Namespace:", namespace], ["UID:", uid], ["Node:", node],
       ["Owner:", workload == owner ? owner : "\(owner) of \(workload)"],
       ["Labels:", labels.map { "\($0)=\($1)" }.sorted().joined(separator: ",")],
-      ["Gone:", "\(deletedAt.rfc3339), \(span(from: deletedAt, to: now)) ago"],
+      ["Gone:", "\(deletedAt.rfc3339), \(durationText(from: deletedAt, to: now)) ago"],
       ["Reason:", reason], ["Message:", message],
     ]
-    var parts = [CommandReport.table(["Name:", name], fields.filter { !$0[1].isEmpty })]
+    var parts = [CommandReport.formatTable(["Name:", name], fields.filter { !$0[1].isEmpty })]
     parts += containers.map(\.description)
     if !events.isEmpty {
       let heading = ["TYPE", "REASON", "AGE", "COUNT", "MESSAGE"]
-      let table = CommandReport.table(heading, events.map { $0.row(now: now) })
+      let table = CommandReport.formatTable(heading, events.map { $0.tableRow(now: now) })
       parts.append("Events:\n" + indented(table, by: "  "))
     }
     return parts.joined(separator: "\n")
@@ -84,12 +84,12 @@ extension DeletedPod.Container {
   fileprivate var description: String {
     var text = "Container \(name), image \(image)\n"
     if let peak {
-      let cpu = TopResource.cpu.text(peak.cpu.milliValue)
-      text += "  Peak: \(cpu) CPU, \(TopResource.memory.text(peak.memoryBytes)) memory\n"
+      let cpu = TopResource.cpu.formatAmount(peak.cpu.milliValue)
+      text += "  Peak: \(cpu) CPU, \(TopResource.memory.formatAmount(peak.memoryBytes)) memory\n"
     }
     if attempts.isEmpty { text += "  The container never started.\n" }
     for attempt in attempts {
-      let length = span(from: attempt.startedAt, to: attempt.finishedAt)
+      let length = durationText(from: attempt.startedAt, to: attempt.finishedAt)
       text += "  Attempt \(attempt.number): \(attempt.reason), exit code \(attempt.exitCode), "
       text += "at \(attempt.finishedAt.rfc3339) after \(length)\n"
       text += indented(attempt.message, by: "    Message: ")
@@ -100,16 +100,16 @@ extension DeletedPod.Container {
 }
 
 extension DeletedPod.Event {
-  fileprivate func row(now: WallTime) -> [String] {
+  fileprivate func tableRow(now: WallTime) -> [String] {
     [
-      isWarning ? "Warning" : "Normal", reason, span(from: lastSeen, to: now), "\(count)",
+      isWarning ? "Warning" : "Normal", reason, durationText(from: lastSeen, to: now), "\(count)",
       message.split(whereSeparator: \.isNewline).joined(separator: " "),
     ]
   }
 }
 
-private func span(from start: WallTime, to end: WallTime) -> String {
-  Age.text(seconds: max(0, end.milliseconds - start.milliseconds) / 1000)
+private func durationText(from start: WallTime, to end: WallTime) -> String {
+  AgeFormatter.text(seconds: max(0, end.milliseconds - start.milliseconds) / 1000)
 }
 
 private func indented(_ text: String, by prefix: String) -> String {

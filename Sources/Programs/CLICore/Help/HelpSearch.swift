@@ -25,10 +25,10 @@ public struct HelpSearch: Sendable {
   /// Matches beyond this number are listed only by name.
   private static let detailedMax = 6
   private static let excerptWordsMax = 16
-  private static let fillerWords = ["a", "an", "do", "how", "i", "my", "the", "to"].map(folded)
+  private static let fillerWords = ["a", "an", "do", "how", "i", "my", "the", "to"].map(lowercasedBytes)
 
   public init(_ query: [String]) {
-    let all = query.flatMap { $0.split(byte: " ") }.map { Self.folded(String($0)) }
+    let all = query.flatMap { $0.split(byte: " ") }.map { Self.lowercasedBytes(String($0)) }
     let significant = all.filter { !Self.fillerWords.contains($0) }
     words = significant.isEmpty ? all : significant
   }
@@ -36,7 +36,7 @@ public struct HelpSearch: Sendable {
   public var isEmpty: Bool { words.isEmpty }
 
   /// Lists the documents that contain every word, best first. Returns nil if there is none.
-  public func report(_ title: String, _ documents: [Document], label: (String) -> String) -> String?
+  public func formatResults(_ title: String, _ documents: [Document], label: (String) -> String) -> String?
   {
     let matches = documents.compactMap(match).sorted { $0.score > $1.score }
     guard !matches.isEmpty else { return nil }
@@ -53,14 +53,14 @@ public struct HelpSearch: Sendable {
 
   /// Returns the query with each unknown word replaced by a similar one from the documents, or nil
   /// if that changes nothing.
-  public func correction(in documents: [Document]) -> String? {
+  public func correctedQuery(in documents: [Document]) -> String? {
     let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
-    let all = documents.flatMap { Self.folded($0.text).split { !letters.contains($0) } }
+    let all = documents.flatMap { Self.lowercasedBytes($0.text).split { !letters.contains($0) } }
     let vocabulary = Set(all).map { String(decoding: $0, as: UTF8.self) }.sorted()
     let typed = words.map { String(decoding: $0, as: UTF8.self) }
     let corrected = typed.map { word in
       (5...30).contains(word.utf8.count)
-        ? Spelling.nearest(to: word, among: vocabulary) ?? word : word
+        ? SpellingSuggester.nearest(to: word, among: vocabulary) ?? word : word
     }
     return corrected == typed ? nil : corrected.joined(separator: " ")
   }
@@ -80,7 +80,7 @@ public struct HelpSearch: Sendable {
 
   private func excerpt(of paragraph: String) -> String {
     let all = paragraph.split(byte: " ").map(String.init).drop { ["##", "###", "|"].contains($0) }
-    let first = all.firstIndex { Self.contains(words[0], in: Self.folded($0)) } ?? all.startIndex
+    let first = all.firstIndex { Self.contains(words[0], in: Self.lowercasedBytes($0)) } ?? all.startIndex
     let start = max(all.startIndex, min(first - 4, all.endIndex - Self.excerptWordsMax))
     let shown = all[start...].prefix(Self.excerptWordsMax)
     return (start > all.startIndex ? "... " : "") + shown.joined(separator: " ")
@@ -88,7 +88,7 @@ public struct HelpSearch: Sendable {
   }
 
   private func containsAllWords(_ text: String) -> Bool {
-    let bytes = Self.folded(text)
+    let bytes = Self.lowercasedBytes(text)
     return words.allSatisfy { Self.contains($0, in: bytes) }
   }
 
@@ -111,7 +111,7 @@ public struct HelpSearch: Sendable {
     return paragraphs
   }
 
-  private static func folded(_ text: String) -> [UInt8] {
+  private static func lowercasedBytes(_ text: String) -> [UInt8] {
     text.utf8.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
   }
 }

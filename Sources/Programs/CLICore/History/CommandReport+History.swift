@@ -5,26 +5,26 @@ import KubeClientCore
 /// The output of `history`, `get --at`, `diff`, `blame` and `undo`, from the server's responses.
 extension CommandReport {
   /// Lists the changes with the gaps between them. The newest comes last.
-  public static func changes(_ response: JSONValue, showsObjects: Bool, showsFields: Bool)
+  public static func changesReport(_ response: JSONValue, showsObjects: Bool, showsFields: Bool)
     -> CommandReport
   {
     let items = response.at("items").elements.reversed()
     let rows = items.map { item in
-      author(of: item) + [item.text("action")]
-        + (showsObjects ? [item.text("namespace"), item.text("object")] : [])
-        + (showsFields ? [] : [FieldLines.summary(item.at("fields"))])
+      authorColumns(of: item) + [item.memberText("action")]
+        + (showsObjects ? [item.memberText("namespace"), item.memberText("object")] : [])
+        + (showsFields ? [] : [FieldChangeFormatter.summary(item.at("fields"))])
     }
     let heading =
       authorHeading + ["ACTION"] + (showsObjects ? ["NAMESPACE", "OBJECT"] : [])
       + (showsFields ? [] : ["CHANGE"])
-    let lines = TextTable.kubectl.lines(([heading] + rows).map { $0.map(line) })
+    let lines = TextTable.kubectl.lines(([heading] + rows).map { $0.map(singleLine) })
     var parts = response.at("gaps").elements.map {
-      ($0["through"]?.int64 ?? 0, "-- gap: \($0.text("message"))\n")
+      ($0["through"]?.int64 ?? 0, "-- gap: \($0.memberText("message"))\n")
     }
     parts += zip(items, lines.dropFirst()).map { item, row in
       (
         item["revision"]?.int64 ?? 0,
-        row + "\n" + (showsFields ? FieldLines.text(item.at("fields")) : "")
+        row + "\n" + (showsFields ? FieldChangeFormatter.formatChanges(item.at("fields")) : "")
       )
     }
     let text =
@@ -38,68 +38,68 @@ extension CommandReport {
   }
 
   /// Lists earlier versions, each with the change that wrote it.
-  public static func versions(_ items: [JSONValue], showsNamespaces: Bool, showsHeading: Bool)
+  public static func formatVersions(_ items: [JSONValue], showsNamespaces: Bool, showsHeading: Bool)
     -> String
   {
-    let rows = items.map { [$0.text("namespace"), $0.text("object")] + author(of: $0) }
+    let rows = items.map { [$0.memberText("namespace"), $0.memberText("object")] + authorColumns(of: $0) }
     let heading = showsHeading && !rows.isEmpty ? [["NAMESPACE", "NAME"] + authorHeading] : []
     return TextTable.kubectl.text(
-      (heading + rows).map { $0.dropFirst(showsNamespaces ? 0 : 1).map(line) })
+      (heading + rows).map { $0.dropFirst(showsNamespaces ? 0 : 1).map(singleLine) })
   }
 
-  public static func differences(_ response: JSONValue) -> CommandReport {
-    CommandReport(objects(response.at("items")), response)
+  public static func diffReport(_ response: JSONValue) -> CommandReport {
+    CommandReport(formatObjectChanges(response.at("items")), response)
   }
 
-  public static func blame(_ response: JSONValue) -> CommandReport {
+  public static func blameReport(_ response: JSONValue) -> CommandReport {
     let rows = response.at("items").elements.map {
-      (author(of: $0) + ["\($0.text("path")): \(FieldLines.short($0.at("value"), 60))"]).map(line)
+      (authorColumns(of: $0) + ["\($0.memberText("path")): \(FieldChangeFormatter.truncatedText($0.at("value"), 60))"]).map(singleLine)
     }
-    return CommandReport(table(authorHeading + ["FIELD"], rows), response)
+    return CommandReport(formatTable(authorHeading + ["FIELD"], rows), response)
   }
 
   /// Returns the preview of an undo.
-  public static func undo(_ plan: JSONValue) -> String {
+  public static func formatUndoPreview(_ plan: JSONValue) -> String {
     let forecast = plan.at("forecast")
-    return objects(plan.at("steps"))
-      + section("Pods", forecast.at("workloads").elements.compactMap(pods))
-      + section("Predicted problems", forecast.texts("problems") + forecast.texts("warnings"))
-      + section("Notes", plan.texts("notes"))
-      + section("Cannot be undone", plan.texts("problems"))
-      + section("Conflicts", plan.texts("conflicts"))
+    return formatObjectChanges(plan.at("steps"))
+      + formatSection("Pods", forecast.at("workloads").elements.compactMap(podChangesText))
+      + formatSection("Predicted problems", forecast.stringArrayMember("problems") + forecast.stringArrayMember("warnings"))
+      + formatSection("Notes", plan.stringArrayMember("notes"))
+      + formatSection("Cannot be undone", plan.stringArrayMember("problems"))
+      + formatSection("Conflicts", plan.stringArrayMember("conflicts"))
   }
 
   /// Returns the sentence that `why` prints for a change.
-  public static func lastChange(_ item: JSONValue) -> String {
-    let (cells, summary) = (author(of: item), FieldLines.summary(item.at("fields")))
-    return line(
-      "Last change before the failure: \(cells[2]) \(item.text("action")) \(item.text("object")) at "
+  public static func formatLastChange(_ item: JSONValue) -> String {
+    let (cells, summary) = (authorColumns(of: item), FieldChangeFormatter.summary(item.at("fields")))
+    return singleLine(
+      "Last change before the failure: \(cells[2]) \(item.memberText("action")) \(item.memberText("object")) at "
         + "\(cells[1]) (revision \(cells[0]))\(summary.isEmpty ? "" : ": " + summary).")
   }
 
   /// Lists objects, each with its action and its changed fields.
-  static func objects(_ items: JSONValue) -> String {
+  static func formatObjectChanges(_ items: JSONValue) -> String {
     items.elements.map {
-      "\($0.text("action")) \($0.objectArguments)\n" + FieldLines.text($0.at("fields"))
+      "\($0.memberText("action")) \($0.objectArguments)\n" + FieldChangeFormatter.formatChanges($0.at("fields"))
     }.joined()
   }
 
-  static func section(_ title: String, _ entries: [String]) -> String {
-    entries.isEmpty ? "" : "\n\(title):\n" + entries.map { "  \(line($0))\n" }.joined()
+  static func formatSection(_ title: String, _ entries: [String]) -> String {
+    entries.isEmpty ? "" : "\n\(title):\n" + entries.map { "  \(singleLine($0))\n" }.joined()
   }
 
   private init(_ text: String, _ response: JSONValue) {
     self.init(
       text: text, json: response,
-      notes: response.texts("warnings").map { Self.line("Warning: \($0).") })
+      notes: response.stringArrayMember("warnings").map { Self.singleLine("Warning: \($0).") })
   }
 
   private static let authorHeading = ["REVISION", "TIME", "USER", "CLIENT"]
 
-  private static func author(of item: JSONValue) -> [String] {
+  private static func authorColumns(of item: JSONValue) -> [String] {
     [
-      item.text("revision"), item.at("time").time?.rfc3339 ?? "", item.text("user"),
-      item.text("client"),
+      item.memberText("revision"), item.at("time").time?.rfc3339 ?? "", item.memberText("user"),
+      item.memberText("client"),
     ]
     .map { $0.isEmpty ? "<unknown>" : $0 }
   }

@@ -3,25 +3,25 @@ public import JSON
 import KubeClientCore
 
 /// Formats the changed fields in a response of the history.
-enum FieldLines {
+enum FieldChangeFormatter {
   /// The cost of matching lines is quadratic, so larger changes are shown as one block.
   private static let matchedLinesMax = 2000
 
   /// Returns one indented line for each field, or the changed lines for a multi-line string.
-  static func text(_ fields: JSONValue) -> String {
-    fields.elements.flatMap(lines).map { "    \(CommandReport.line($0))\n" }.joined()
+  static func formatChanges(_ fields: JSONValue) -> String {
+    fields.elements.flatMap(lines).map { "    \(CommandReport.singleLine($0))\n" }.joined()
   }
 
   /// Returns the first change on one short line, and the number of the others.
   static func summary(_ fields: JSONValue) -> String {
     guard let first = fields[0] else { return "" }
     let more = fields.elements.count - 1
-    let values = [first["from"], first["to"]].map { $0.map { short($0, 32) } ?? "<none>" }
-    return "\(first.text("path")): \(values[0]) -> \(values[1])"
+    let values = [first["from"], first["to"]].map { $0.map { truncatedText($0, 32) } ?? "<none>" }
+    return "\(first.memberText("path")): \(values[0]) -> \(values[1])"
       + (more > 0 ? " (+\(more) more)" : "")
   }
 
-  static func short(_ value: JSONValue, _ countMax: Int) -> String {
+  static func truncatedText(_ value: JSONValue, _ countMax: Int) -> String {
     let text = formatted(value).unicodeScalars
     return text.count > countMax ? String(text.prefix(countMax - 3)) + "..." : String(text)
   }
@@ -31,7 +31,7 @@ enum FieldLines {
   }
 
   private static func lines(of field: JSONValue) -> [String] {
-    let (path, old, new) = (field.text("path"), field["from"], field["to"])
+    let (path, old, new) = (field.memberText("path"), field["from"], field["to"])
     if let old = old?.string, let new = new?.string, (old + new).contains(byte: "\n") {
       return ["~ \(path):"] + changedLines(from: old, to: new)
     }
@@ -41,10 +41,10 @@ enum FieldLines {
   }
 
   private static func changedLines(from oldText: String, to newText: String) -> [String] {
-    func split(_ text: String) -> ArraySlice<ExactString> {
+    func splitLines(_ text: String) -> ArraySlice<ExactString> {
       text.split(byte: "\n", omittingEmptySubsequences: false).map { ExactString(String($0)) }[...]
     }
-    var (old, new) = (split(oldText), split(newText))
+    var (old, new) = (splitLines(oldText), splitLines(newText))
     while let first = old.first, first == new.first {
       (old, new) = (old.dropFirst(), new.dropFirst())
     }
@@ -66,16 +66,16 @@ enum FieldLines {
 
 extension JSONValue {
   /// Returns a member that is a string or a number, or an empty string.
-  public func text(_ name: String) -> String {
+  public func memberText(_ name: String) -> String {
     self[name]?.string ?? self[name]?.int64?.description ?? ""
   }
 
   /// Returns the strings in a member that is a list.
-  public func texts(_ name: String) -> [String] { at(name).elements.compactMap(\.string) }
+  public func stringArrayMember(_ name: String) -> [String] { at(name).elements.compactMap(\.string) }
 
   /// The object of a change or a step, as arguments for a command.
   public var objectArguments: String {
-    CommandReport.line(
-      text("object") + (text("namespace").isEmpty ? "" : " -n \(text("namespace"))"))
+    CommandReport.singleLine(
+      memberText("object") + (memberText("namespace").isEmpty ? "" : " -n \(memberText("namespace"))"))
   }
 }

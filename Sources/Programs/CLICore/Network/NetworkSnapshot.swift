@@ -79,9 +79,9 @@ public struct NetworkSnapshot: Sendable {
 
   /// Returns the service table row that a node's kernel should have, computed by the proxy's own
   /// code.
-  func row(_ frontend: Frontend, of service: StoredObject, on node: String) -> VirtualService? {
+  func expectedVirtualService(_ frontend: Frontend, of service: StoredObject, on node: String) -> VirtualService? {
     guard let network = network(of: node, frontend.endpoint.address.family) else { return nil }
-    var table = NodeTable(node: node, networks: [network])
+    var table = NodeServiceTable(node: node, networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
     _ = table.apply(
       (self[.node] + slices(of: service) + [service]).compactMap { object in
@@ -90,13 +90,13 @@ public struct NetworkSnapshot: Sendable {
     return table.rows[frontend]
   }
 
-  private func network(of node: String, _ family: IPFamily) -> NodeNetwork? {
+  private func network(of node: String, _ family: IPFamily) -> NodeNetworkSettings? {
     guard let address = address(ofNode: node, family),
       let services = serviceRanges.first(of: family)
     else { return nil }
     // No object records the pod CIDR. It is only used to exclude external IPs, whose rules the
     // probes then report as missing.
     let placeholderRange = IPRange(only: IPAddress(family, bits: 0))
-    return NodeNetwork(nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
+    return NodeNetworkSettings(nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
   }
 }

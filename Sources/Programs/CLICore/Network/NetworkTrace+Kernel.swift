@@ -4,15 +4,15 @@ import Objects
 
 /// Probes the nodes to check that their kernels match the API objects.
 extension NetworkTrace {
-  mutating func probeRule(of path: ConnectionPath) throws(Interruption) {
+  mutating func probeServiceRule(of path: ConnectionPath) throws(TraceInterruption) {
     guard let (node, row) = path.entry else { return }
     let frontend = Frontend(path.destination, request.transport)
     let response = try probe(.rule(frontend, Array(row.backends.prefix(Self.probedMax))), on: node)
     if let failure = response.failure {
-      throw Interruption(.rule, "cannot read the Service rules on \(node): \(failure)")
+      throw TraceInterruption(.rule, "cannot read the Service rules on \(node): \(failure)")
     }
     guard response.values.isEmpty else {
-      throw Interruption(
+      throw TraceInterruption(
         .rule,
         "the Service rules on \(node) do not forward \(frontend) to "
           + "\(response.values.joined(separator: ", ")); check the node's proxy with 'keelson "
@@ -21,7 +21,7 @@ extension NetworkTrace {
     recordPass(.rule, "the Service rules on \(node) include these endpoints")
   }
 
-  mutating func probeRoutes(of path: ConnectionPath) throws(Interruption) {
+  mutating func probeRoutes(of path: ConnectionPath) throws(TraceInterruption) {
     let client = path.client
     if client.pod != nil { try probeRoute(from: client, to: path.destination.address) }
     for (server, _) in path.servers.prefix(Self.probedMax) {
@@ -33,7 +33,7 @@ extension NetworkTrace {
       for node in nodes {
         let isEnd = [client, server].contains { $0.pod == nil && $0.node == node }
         if !isEnd, let failure = try probe(.forwarding(family), on: node).failure {
-          throw Interruption(.route, "\(node) does not forward packets: \(failure)")
+          throw TraceInterruption(.route, "\(node) does not forward packets: \(failure)")
         }
         let nodePeer = NetworkPeer(title: node, address: client.address, node: node)
         // Replies to an external client use a default route, which an isolated network may lack.
@@ -47,16 +47,16 @@ extension NetworkTrace {
   }
 
   func probeRoute(from peer: NetworkPeer, to address: IPAddress, of owner: String? = nil)
-    throws(Interruption)
+    throws(TraceInterruption)
   {
     guard let node = peer.node,
       let failure = try probe(.route(address), on: node, in: peer.pod).failure
     else { return }
     let ownerSuffix = owner.flatMap { $0 == "\(address)" ? nil : " (\($0))" } ?? ""
-    throw Interruption(.route, "\(peer.title) has no route to \(address)\(ownerSuffix): \(failure)")
+    throw TraceInterruption(.route, "\(peer.title) has no route to \(address)\(ownerSuffix): \(failure)")
   }
 
-  mutating func probeProcesses(of path: ConnectionPath) throws(Interruption) {
+  mutating func probeListeningPorts(of path: ConnectionPath) throws(TraceInterruption) {
     var count = 0
     for (server, port) in path.servers.prefix(Self.probedMax) where request.transport != .sctp {
       guard let node = server.node else { continue }
@@ -67,7 +67,7 @@ extension NetworkTrace {
       }
       let response = try probe(.listeners(request.transport), on: node, in: server.pod)
       if let failure = response.failure {
-        throw Interruption(.process, "cannot list the sockets of \(server.title): \(failure)")
+        throw TraceInterruption(.process, "cannot list the sockets of \(server.title): \(failure)")
       }
       let all = response.values.compactMap(IPEndpoint.init(text:))
       let listeners = all.filter { $0.port == port }
@@ -78,12 +78,12 @@ extension NetworkTrace {
       guard !listeners.contains(where: { acceptable.contains($0.address) }) else { continue }
       if let bound = listeners.first {
         let wildcard = IPEndpoint(any, port: port)
-        throw Interruption(
+        throw TraceInterruption(
           .process,
           "\(server.title) listens only on \(bound); configure it to listen on \(wildcard)")
       }
       let others = Set(all.map(\.port)).sorted().map(String.init).joined(separator: ", ")
-      throw Interruption(
+      throw TraceInterruption(
         .process,
         "nothing in \(server.title) listens on \(request.transport) port \(port)"
           + (others.isEmpty ? "" : ", only on \(others)")
@@ -97,7 +97,7 @@ extension NetworkTrace {
 
   /// Sends test packets. Only TCP confirms that a packet arrived, and no agent can send as an
   /// external client.
-  mutating func sendPackets(on path: ConnectionPath) throws(Interruption) {
+  mutating func sendPackets(on path: ConnectionPath) throws(TraceInterruption) {
     guard request.transport == .tcp, let node = path.client.node else {
       let reason =
         request.transport == .tcp ? "from outside the cluster" : "over \(request.transport)"
@@ -114,7 +114,7 @@ extension NetworkTrace {
         continue
       }
       let nodes = Set([node, server.node ?? node]).sorted().joined(separator: " and ")
-      throw Interruption(
+      throw TraceInterruption(
         .packets,
         "the connection to \(endpoint) failed: \(failure); check for a firewall with "
           + "'nft list ruleset' on \(nodes), and in the network")
@@ -122,7 +122,7 @@ extension NetworkTrace {
     if let entry = path.entry?.node,
       let failure = try probe(.connect(path.destination), on: node, in: path.client.pod).failure
     {
-      throw Interruption(
+      throw TraceInterruption(
         .rule,
         "the connection to \(path.destination) failed: \(failure); on \(entry), a forwarding rule "
           + "is missing or a firewall rule blocks the connection; run 'nft list ruleset' on that "

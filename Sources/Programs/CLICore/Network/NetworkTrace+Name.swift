@@ -6,11 +6,11 @@ import Objects
 
 /// Resolves a name as the client's programs would.
 extension NetworkTrace {
-  mutating func resolve(_ name: String, for client: NetworkPeer) throws(Interruption) -> IPAddress {
+  mutating func resolve(_ name: String, for client: NetworkPeer) throws(TraceInterruption) -> IPAddress {
     guard case .pod(let podName) = request.client, let pod = snapshot.object(.pod, podName),
       let node = client.node
     else {
-      throw Interruption(
+      throw TraceInterruption(
         .name, "only pods can resolve cluster DNS names; use svc/\(name) or an IP address")
     }
     if Self.customResolverSetting(of: pod) == nil, let server = snapshot.nameServer(on: node, .v4) {
@@ -21,20 +21,20 @@ extension NetworkTrace {
     let service = expectedName.flatMap { snapshot.object(.service, $0) }
     guard let address = response.values.first.flatMap({ IPAddress($0) }) else {
       if let mode = Self.customResolverSetting(of: pod), service != nil {
-        throw Interruption(
+        throw TraceInterruption(
           .name, "\(pod.title) does not use the cluster DNS server because it has \(mode)")
       }
-      guard let failure = response.failure else { throw notFound(of: name, expectedName, service) }
+      guard let failure = response.failure else { throw nameNotFoundFailure(of: name, expectedName, service) }
       if let server = snapshot.nameServer(on: node, .v4) {
         _ = try checkPolicy(.egress, from: client, to: server, .udp, 53)
       }
-      throw Interruption(
+      throw TraceInterruption(
         .name, "cannot resolve \(name): \(failure); check the DNS server with 'keelson status'")
     }
     if let service, let clusterIP = ServiceRecord(service.json).clusterIPs.first(of: family),
       clusterIP != address
     {
-      throw Interruption(
+      throw TraceInterruption(
         .name,
         "\(name) resolves to \(address) in \(pod.title), but the IP of \(service.title) "
           + "is \(clusterIP); check the pod's hostname, hostAliases and dnsConfig")
@@ -61,25 +61,25 @@ extension NetworkTrace {
     return mode.hasPrefix("ClusterFirst") ? nil : "dnsPolicy \(mode)"
   }
 
-  private func notFound(of name: String, _ expectedName: NamespacedName?, _ service: StoredObject?)
-    -> Interruption
+  private func nameNotFoundFailure(of name: String, _ expectedName: NamespacedName?, _ service: StoredObject?)
+    -> TraceInterruption
   {
     if let service {
-      return Interruption(
+      return TraceInterruption(
         .name, "\(name) has no \(family) address, although \(service.title) exists",
         about: service)
     }
     let services = snapshot[.service]
     var text = "cannot resolve the name \(name)"
-    guard let expectedName else { return Interruption(.name, text) }
+    guard let expectedName else { return TraceInterruption(.name, text) }
     let localNames = services.filter { $0.meta.namespace == expectedName.namespace }.map(
       \.meta.name)
     if let other = services.first(where: { $0.meta.name == expectedName.name }) {
       text +=
         "; that Service is in another namespace, so use \(expectedName.name).\(other.meta.namespace)"
-    } else if let suggestion = Spelling.nearest(to: expectedName.name, among: localNames) {
+    } else if let suggestion = SpellingSuggester.nearest(to: expectedName.name, among: localNames) {
       text += "; did you mean the Service \(suggestion)?"
     }
-    return Interruption(.name, text)
+    return TraceInterruption(.name, text)
   }
 }

@@ -4,7 +4,7 @@ import NetworkModel
 
 /// Checks a connection against the network policies of both its ends.
 extension NetworkTrace {
-  mutating func checkPolicies(on path: ConnectionPath) throws(Interruption) {
+  mutating func checkPolicies(on path: ConnectionPath) throws(TraceInterruption) {
     var messages: Set<String?> = []
     for (server, port) in path.servers {
       var (egressTarget, ingressSource) = ((party: server, port: port), path.client)
@@ -35,7 +35,7 @@ extension NetworkTrace {
   func checkPolicy(
     _ direction: NetworkPolicy.Direction, from client: NetworkPeer, to server: NetworkPeer,
     _ transport: IPProtocol, _ port: UInt16
-  ) throws(Interruption) -> String? {
+  ) throws(TraceInterruption) -> String? {
     let (subject, other) =
       direction == .egress ? (client, "to \(server.title)") : (server, "from \(client.title)")
     guard subject.pod != nil, let node = subject.node else { return nil }
@@ -49,7 +49,7 @@ extension NetworkTrace {
       guard try probe(.enforcement, on: node).failure == nil else {
         return "\(names) would deny the connection, but \(node) does not enforce network policies"
       }
-      throw Interruption(
+      throw TraceInterruption(
         .policy,
         "\(subject.title) is isolated by \(names), and no \(direction.rawValue) rule allows "
           + "\(transport) port \(port) \(other)")

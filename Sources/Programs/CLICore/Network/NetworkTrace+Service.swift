@@ -6,7 +6,7 @@ import Objects
 
 /// Finds the Service for an address, and the endpoints to which it should forward.
 extension NetworkTrace {
-  mutating func path(from client: NetworkPeer, to address: IPAddress) throws(Interruption)
+  mutating func path(from client: NetworkPeer, to address: IPAddress) throws(TraceInterruption)
     -> ConnectionPath
   {
     let host = snapshot.peer(at: address)
@@ -25,23 +25,23 @@ extension NetworkTrace {
       return try path(from: client, to: service, at: address, port: number, entry: node)
     }
     guard !snapshot.serviceRanges.contains(where: { $0.contains(address) }) else {
-      throw Interruption(.service, "no Service has the address \(address)")
+      throw TraceInterruption(.service, "no Service has the address \(address)")
     }
     return try path(from: client, to: host)
   }
 
   /// An external client uses an external address, or otherwise the node port of the first node.
-  mutating func path(from client: NetworkPeer, to service: StoredObject) throws(Interruption)
+  mutating func path(from client: NetworkPeer, to service: StoredObject) throws(TraceInterruption)
     -> ConnectionPath
   {
     let record = ServiceRecord(service.json)
     guard !record.clusterIPs.isEmpty else {
-      throw Interruption(
+      throw TraceInterruption(
         .service,
         "\(service.title) has no cluster IP; use its DNS name, as in \(service.meta.name):PORT")
     }
     guard let clusterIP = record.clusterIPs.first(of: family) else {
-      throw Interruption(
+      throw TraceInterruption(
         .service, "\(service.title) has no \(family) address; check its ipFamilyPolicy")
     }
     let port = try requestedPort(of: service)
@@ -59,8 +59,8 @@ extension NetworkTrace {
   private mutating func path(
     from client: NetworkPeer, to service: StoredObject, at address: IPAddress, port: UInt16,
     entry: String? = nil
-  ) throws(Interruption) -> ConnectionPath {
-    try checkSource(client, of: service, at: address)
+  ) throws(TraceInterruption) -> ConnectionPath {
+    try checkClientIsAllowed(client, of: service, at: address)
     let frontend = Frontend(IPEndpoint(address, port: port), request.transport)
     if let server = client.node.flatMap({ snapshot.nameServer(on: $0, family) }),
       server.address == address
@@ -69,23 +69,23 @@ extension NetworkTrace {
         client: client, destination: frontend.endpoint, servers: [(server, port)])
     }
     let rows = snapshot[.node].map(\.meta.name).lazy.compactMap { [snapshot] node in
-      snapshot.row(frontend, of: service, on: node).map { (node: node, row: $0) }
+      snapshot.expectedVirtualService(frontend, of: service, on: node).map { (node: node, row: $0) }
     }
     // A cloud's load balancer sends its clients to a node that has endpoints.
     let serving = rows.first { $0.row.serves(client) } ?? rows.first
     let selected = entry ?? client.node ?? snapshot.announcers[address]
     let node = selected ?? serving?.node ?? ""
-    guard let row = snapshot.row(frontend, of: service, on: node) else {
-      throw Interruption(
+    guard let row = snapshot.expectedVirtualService(frontend, of: service, on: node) else {
+      throw TraceInterruption(
         .service, "the Service proxy has no forwarding rule for \(frontend) of \(service.title)")
     }
     guard row.serves(client) else {
       let field = row.kind == .clusterIP ? "internalTrafficPolicy" : "externalTrafficPolicy"
       guard service.json["spec"]?[field] == "Local", hasEndpoints(service) else {
-        throw Interruption(
+        throw TraceInterruption(
           .service, "\(service.title) has no ready endpoint for \(frontend)", about: service)
       }
-      throw Interruption(
+      throw TraceInterruption(
         .service, "\(service.title) has \(field): Local, but no endpoint on \(node)")
     }
     let shown = row.backends.prefix(Self.probedMax).map(\.description).joined(separator: ", ")
@@ -102,13 +102,13 @@ extension NetworkTrace {
     snapshot.slices(of: service).contains { !EndpointsRecord($0.json).endpoints.isEmpty }
   }
 
-  private func checkSource(_ client: NetworkPeer, of service: StoredObject, at address: IPAddress)
-    throws(Interruption)
+  private func checkClientIsAllowed(_ client: NetworkPeer, of service: StoredObject, at address: IPAddress)
+    throws(TraceInterruption)
   {
     let record = ServiceRecord(service.json)
     if client.node == nil, record.clusterIPs.contains(address) {
       let isBalancer = service.json["spec"]?["type"] == "LoadBalancer"
-      throw Interruption(
+      throw TraceInterruption(
         .service,
         "the cluster IP of \(service.title) is reachable only from pods and nodes"
           + (isBalancer ? "" : "; change its type to NodePort or LoadBalancer"),
@@ -117,7 +117,7 @@ extension NetworkTrace {
     guard record.restrictedAddresses.contains(address),
       !record.sourceRanges.contains(where: { $0.contains(client.address) })
     else { return }
-    throw Interruption(
+    throw TraceInterruption(
       .service, "\(client.address) is not in the loadBalancerSourceRanges of \(service.title)")
   }
 
@@ -130,10 +130,10 @@ extension NetworkTrace {
     }
   }
 
-  private func requestedPort(of service: StoredObject) throws(Interruption) -> NamedPort {
+  private func requestedPort(of service: StoredObject) throws(TraceInterruption) -> NamedPort {
     if let port = port(of: service, \.number) { return port }
     let ports = ServiceRecord(service.json).ports.map { "\($0.number)/\($0.transport)" }
-    throw Interruption(
+    throw TraceInterruption(
       .service,
       "\(service.title) has no \(request.transport) port\(request.port.map { " \($0)" } ?? ""), only "
         + ports.joined(separator: ", "))

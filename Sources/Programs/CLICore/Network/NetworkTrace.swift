@@ -33,7 +33,7 @@ public struct NetworkTrace: Sendable {
     case finished(passed: [Finding], failure: Finding?)
   }
 
-  enum Interruption: Error {
+  enum TraceInterruption: Error {
     case needsProbe(NetworkProbe)
     case failure(Finding)
 
@@ -56,17 +56,17 @@ public struct NetworkTrace: Sendable {
   /// them.
   static let probedMax = 10
 
-  public static func outcome(
+  public static func run(
     _ request: NetworkTraceRequest, in snapshot: NetworkSnapshot,
     responses: [NetworkProbe: NetworkProbe.Response]
   ) -> Outcome {
     var trace = NetworkTrace(snapshot: snapshot, request: request, responses: responses)
-    do throws(Interruption) {
-      let path = try trace.path(from: try trace.client())
+    do throws(TraceInterruption) {
+      let path = try trace.path(from: try trace.resolveClient())
       try trace.checkPolicies(on: path)
-      try trace.probeRule(of: path)
+      try trace.probeServiceRule(of: path)
       try trace.probeRoutes(of: path)
-      try trace.probeProcesses(of: path)
+      try trace.probeListeningPorts(of: path)
       try trace.sendPackets(on: path)
       return .finished(passed: trace.passed, failure: nil)
     } catch {
@@ -83,7 +83,7 @@ public struct NetworkTrace: Sendable {
 
   func probe(
     _ kind: NetworkProbe.Kind, on node: String, in pod: StoredObject? = nil
-  ) throws(Interruption) -> NetworkProbe.Response {
+  ) throws(TraceInterruption) -> NetworkProbe.Response {
     let name = pod.map { NamespacedName(namespace: $0.meta.namespace, name: $0.meta.name) }
     let probe = NetworkProbe(node: node, pod: name, kind: kind)
     guard let response = responses[probe] else { throw .needsProbe(probe) }
@@ -106,7 +106,7 @@ public struct NetworkTrace: Sendable {
     return request.family ?? first ?? .v4
   }
 
-  private func client() throws(Interruption) -> NetworkPeer {
+  private func resolveClient() throws(TraceInterruption) -> NetworkPeer {
     switch request.client {
     case .address(let address): snapshot.peer(at: address)
     case .outside: NetworkPeer.external(family)
@@ -114,34 +114,34 @@ public struct NetworkTrace: Sendable {
     }
   }
 
-  private func peer(ofPod name: NamespacedName) throws(Interruption) -> NetworkPeer {
+  private func peer(ofPod name: NamespacedName) throws(TraceInterruption) -> NetworkPeer {
     guard let pod = snapshot.object(.pod, name) else {
-      throw Interruption(.pod, "pod \(name.name) not found in namespace \(name.namespace)")
+      throw TraceInterruption(.pod, "pod \(name.name) not found in namespace \(name.namespace)")
     }
     guard pod.json["status"]?["phase"] == "Running" else {
-      throw Interruption(.pod, "\(pod.title) is not running", about: pod)
+      throw TraceInterruption(.pod, "\(pod.title) is not running", about: pod)
     }
     guard let address = PolicyPod.addresses(inStatusOf: pod.json).first(of: family) else {
-      throw Interruption(.pod, "\(pod.title) has no \(family) address")
+      throw TraceInterruption(.pod, "\(pod.title) has no \(family) address")
     }
     return NetworkPeer(pod: pod, at: address)
   }
 
-  private mutating func path(from client: NetworkPeer) throws(Interruption) -> ConnectionPath {
+  private mutating func path(from client: NetworkPeer) throws(TraceInterruption) -> ConnectionPath {
     switch request.target {
     case .address(let address): return try path(from: client, to: address)
     case .pod(let name): return try path(from: client, to: try peer(ofPod: name))
     case .name(let name): return try path(from: client, to: try resolve(name, for: client))
     case .service(let name):
       guard let service = snapshot.object(.service, name) else {
-        throw Interruption(
+        throw TraceInterruption(
           .service, "Service \(name.name) not found in namespace \(name.namespace)")
       }
       return try path(from: client, to: service)
     }
   }
 
-  func path(from client: NetworkPeer, to server: NetworkPeer) throws(Interruption) -> ConnectionPath
+  func path(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption) -> ConnectionPath
   {
     let declared = (server.pod?.json["spec"]?["containers"]?.array ?? [])
       .flatMap { $0["ports"]?.array ?? [] }
@@ -149,7 +149,7 @@ public struct NetworkTrace: Sendable {
     guard
       let port = request.port ?? declared?["containerPort"]?.int64.flatMap(UInt16.init(exactly:))
     else {
-      throw Interruption(
+      throw TraceInterruption(
         .process, "\(server.title) declares no \(request.transport) port; add :PORT to its name")
     }
     return ConnectionPath(

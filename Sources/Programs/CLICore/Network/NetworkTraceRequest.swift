@@ -49,9 +49,9 @@ public struct NetworkTraceRequest: Sendable {
     from: String, to: String, namespace: String, transport: IPProtocol = .tcp,
     family: IPFamily? = nil
   ) throws(ParseError) {
-    guard let client = Self.client(from, in: namespace) else { throw .client(from) }
+    guard let client = Self.parseClient(from, in: namespace) else { throw .client(from) }
     guard let destination = HostAndPort(to) else { throw .port(to) }
-    guard let target = Self.target(destination.host, in: namespace) else { throw .target(to) }
+    guard let target = Self.parseTarget(destination.host, in: namespace) else { throw .target(to) }
     let named = [family, IPAddress(from)?.family, IPAddress(destination.host)?.family]
     let families = Set(named.compactMap(\.self))
     guard families.count <= 1 else { throw .mixedFamilies }
@@ -62,9 +62,9 @@ public struct NetworkTraceRequest: Sendable {
     self.family = families.first
   }
 
-  private static func client(_ text: String, in namespace: String) -> Client? {
+  private static func parseClient(_ text: String, in namespace: String) -> Client? {
     if text == "outside" { return .outside }
-    return switch target(text, in: namespace) {
+    return switch parseTarget(text, in: namespace) {
     case .pod(let name): .pod(name)
     case .name(let name): .pod(NamespacedName(namespace: namespace, name: name))
     case .address(let address): .address(address)
@@ -72,7 +72,7 @@ public struct NetworkTraceRequest: Sendable {
     }
   }
 
-  private static func target(_ text: String, in namespace: String) -> Target? {
+  private static func parseTarget(_ text: String, in namespace: String) -> Target? {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
     guard let last = parts.last, parts.count <= 3, !parts.contains("") else { return nil }
     guard parts.count > 1 else { return IPAddress(text).map(Target.address) ?? .name(text) }

@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 
 /// The readable form of the binary records under `/network/`.
-public enum StoredRecord {
+public enum NetworkRecordFormatter {
   /// Returns the record as JSON, or nil if the key is not a record's or the value is corrupt.
   public static func json(key: Bytes, value: Bytes) -> JSONValue? {
     switch NetworkKey(key).flatMap({ try? NetworkChange(key: $0, value: value) }) {
@@ -12,45 +12,45 @@ public enum StoredRecord {
     case .endpoints(_, _, let record?)?:
       ["ports": json(record.ports), "endpoints": .array(record.endpoints.map(json))]
     case .node(_, let record?)?:
-      object([
-        "addresses": list(record.addresses), "podCIDRs": list(record.podRanges),
-        "zone": text(record.zone),
+      objectOmittingNulls([
+        "addresses": arrayOrNull(record.addresses), "podCIDRs": arrayOrNull(record.podRanges),
+        "zone": stringOrNull(record.zone),
       ])
     case .service(_, nil)?, .endpoints(_, _, nil)?, .node(_, nil)?, nil: nil
     }
   }
 
   private static func json(_ service: ServiceRecord) -> JSONValue {
-    object([
-      "clusterIPs": list(service.clusterIPs), "externalName": text(service.externalName),
-      "ports": json(service.ports), "externalAddresses": list(service.externalAddresses),
-      "restrictedAddresses": list(service.restrictedAddresses),
-      "sourceRanges": list(service.sourceRanges),
-      "healthCheckNodePort": number(service.healthCheckPort),
-      "sessionAffinitySeconds": number(service.affinitySeconds),
+    objectOmittingNulls([
+      "clusterIPs": arrayOrNull(service.clusterIPs), "externalName": stringOrNull(service.externalName),
+      "ports": json(service.ports), "externalAddresses": arrayOrNull(service.externalAddresses),
+      "restrictedAddresses": arrayOrNull(service.restrictedAddresses),
+      "sourceRanges": arrayOrNull(service.sourceRanges),
+      "healthCheckNodePort": numberOrNull(service.healthCheckPort),
+      "sessionAffinitySeconds": numberOrNull(service.affinitySeconds),
       "internalTrafficPolicy": name(of: service.internalPolicy),
       "externalTrafficPolicy": name(of: service.externalPolicy),
       "trafficDistribution": name(of: service.distribution), "proxied": .bool(service.isProxied),
-      "creationSeconds": number(service.creationSeconds), "weights": text(service.weights),
+      "creationSeconds": numberOrNull(service.creationSeconds), "weights": stringOrNull(service.weights),
     ])
   }
 
   private static func json(_ ports: [NamedPort]) -> JSONValue {
     .array(
       ports.map {
-        object([
-          "name": $0.name.isEmpty ? nil : text($0.name), "protocol": text($0.transport),
-          "port": number($0.number), "nodePort": number($0.nodePort),
+        objectOmittingNulls([
+          "name": $0.name.isEmpty ? nil : stringOrNull($0.name), "protocol": stringOrNull($0.transport),
+          "port": numberOrNull($0.number), "nodePort": numberOrNull($0.nodePort),
         ])
       })
   }
 
   private static func json(_ endpoint: EndpointsRecord.Endpoint) -> JSONValue {
-    object([
-      "address": text(endpoint.address),
-      "state": endpoint.state == .ready ? "ready" : "terminating", "node": text(endpoint.node),
-      "zone": text(endpoint.zone), "hostname": text(endpoint.hostname),
-      "group": text(endpoint.group),
+    objectOmittingNulls([
+      "address": stringOrNull(endpoint.address),
+      "state": endpoint.state == .ready ? "ready" : "terminating", "node": stringOrNull(endpoint.node),
+      "zone": stringOrNull(endpoint.zone), "hostname": stringOrNull(endpoint.hostname),
+      "group": stringOrNull(endpoint.group),
     ])
   }
 
@@ -67,19 +67,19 @@ public enum StoredRecord {
   }
 
   /// Omits the members that are null.
-  private static func object(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
+  private static func objectOmittingNulls(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
     .object(JSONObject(members.filter { !$0.value.isNull }.map { .init(name: $0, value: $1) }))
   }
 
-  private static func text(_ value: (some CustomStringConvertible)?) -> JSONValue {
+  private static func stringOrNull(_ value: (some CustomStringConvertible)?) -> JSONValue {
     value.map { .string($0.description) } ?? .null
   }
 
-  private static func number(_ value: (some BinaryInteger)?) -> JSONValue {
+  private static func numberOrNull(_ value: (some BinaryInteger)?) -> JSONValue {
     value.map { .number(JSONNumber(Int64(clamping: $0))) } ?? .null
   }
 
-  private static func list(_ values: [some CustomStringConvertible]) -> JSONValue {
+  private static func arrayOrNull(_ values: [some CustomStringConvertible]) -> JSONValue {
     values.isEmpty ? .null : .array(values.map { .string($0.description) })
   }
 }

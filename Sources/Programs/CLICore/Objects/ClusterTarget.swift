@@ -6,7 +6,7 @@ public enum ClusterTarget: Equatable, Sendable {
   case api
 
   /// The flags and environment variables that select a cluster.
-  public struct Selection: Equatable, Sendable {
+  public struct SelectionInputs: Equatable, Sendable {
     /// Whether `--kubeconfig`, `--context` or `--dir` is set.
     public var hasKubeconfigFlag = false
     /// Whether a flag or variable sets the store's endpoints or certificates.
@@ -22,7 +22,7 @@ public enum ClusterTarget: Equatable, Sendable {
 
   /// `hasLocalStore` tells whether the user has access to all keys of a store on this host. It may
   /// have to connect, so it is called only if the result depends on it.
-  public init(_ selection: Selection, hasLocalStore: () -> Bool) {
+  public init(_ selection: SelectionInputs, hasLocalStore: () -> Bool) {
     // A script that names a missing directory must not reach the cluster of `~/.kube/config`.
     let hasKubeconfig =
       selection.hasKubeconfigVariable

@@ -3,7 +3,7 @@ import Objects
 
 extension CommandReport {
   /// Returns one row per resource. The column PHYSICAL appears if nodes share a host.
-  public static func pool(of nodes: [NodeResourceSummary]) -> CommandReport {
+  public static func totalsReport(of nodes: [NodeResourceSummary]) -> CommandReport {
     let pool = NodeResourcePool(nodes: nodes)
     let hiddenCount = pool.sharedHosts.isEmpty ? 1 : 0
     var json = JSONObject()
@@ -11,47 +11,47 @@ extension CommandReport {
     json["hosts"] = .number(Int64(Set(nodes.map(\.host)).count))
     var rows: [[String]] = []
     for resource in TopResource.allCases {
-      let (totals, physical) = (pool[resource], pool.physical(resource))
+      let (totals, physical) = (pool[resource], pool.physicalTotal(resource))
       var values = totals.json
       values["physical"] = .number(physical)
       json[resource.jsonName] = .object(values)
       let row = [
-        resource.rawValue, resource.text(totals.total),
-        resource.text(totals.requested) + share(totals.requested, of: totals.total),
-        resource.text(totals.used) + share(totals.used, of: physical), resource.text(totals.free),
-        resource.text(physical),
+        resource.rawValue, resource.formatAmount(totals.total),
+        resource.formatAmount(totals.requested) + percentageSuffix(totals.requested, of: totals.total),
+        resource.formatAmount(totals.used) + percentageSuffix(totals.used, of: physical), resource.formatAmount(totals.free),
+        resource.formatAmount(physical),
       ]
       rows.append(row.dropLast(hiddenCount))
     }
     let heading = ["RESOURCE", "TOTAL", "REQUESTED", "USED", "FREE", "PHYSICAL"]
     let legend = "FREE is the amount that new pods can request, regardless of actual usage.\n"
-    let text = nodes.isEmpty ? "" : table(heading.dropLast(hiddenCount), rows) + legend
+    let text = nodes.isEmpty ? "" : formatTable(heading.dropLast(hiddenCount), rows) + legend
     return CommandReport(text: text, json: .object(json), notes: pool.notes)
   }
 
   /// Returns a row for each node, with four columns for each resource.
-  public static func nodes(_ nodes: [NodeResourceSummary]) -> CommandReport {
+  public static func nodesReport(_ nodes: [NodeResourceSummary]) -> CommandReport {
     let heading = TopResource.allCases.flatMap {
       [$0.rawValue.uppercased(), "REQ", "USED", "FREE"]
     }
     return CommandReport(
-      text: table(["NAME"] + heading, nodes.map(\.row)), json: ["items": .array(nodes.map(\.json))],
+      text: formatTable(["NAME"] + heading, nodes.map(\.row)), json: ["items": .array(nodes.map(\.json))],
       notes: NodeResourcePool(nodes: nodes).notes)
   }
 
   /// Returns a row for each pod, with three columns for each resource.
-  public static func pods(_ pods: [PodResourceSummary], showsNamespaces: Bool) -> CommandReport {
+  public static func podsReport(_ pods: [PodResourceSummary], showsNamespaces: Bool) -> CommandReport {
     let columns = PodResourceSummary.resources.flatMap {
       [$0.rawValue.uppercased(), "REQ", "LIMIT"]
     }
     let heading = ["NAMESPACE", "NAME", "NODE"] + columns
     let first = showsNamespaces ? 0 : 1
     return CommandReport(
-      text: table(Array(heading[first...]), pods.map { Array($0.row[first...]) }),
+      text: formatTable(Array(heading[first...]), pods.map { Array($0.row[first...]) }),
       json: ["items": .array(pods.map(\.json))])
   }
 
-  private static func share(_ part: Int64?, of total: Int64) -> String {
+  private static func percentageSuffix(_ part: Int64?, of total: Int64) -> String {
     guard let part, total > 0 else { return "" }
     return " (\(Int128(part) * 100 / Int128(total))%)"
   }
@@ -61,7 +61,7 @@ extension NodeResourceSummary {
   fileprivate var row: [String] {
     let columns = TopResource.allCases.flatMap { resource in
       let totals = self[resource]
-      return [totals.total, totals.requested, totals.used, totals.free].map(resource.text)
+      return [totals.total, totals.requested, totals.used, totals.free].map(resource.formatAmount)
     }
     return [name] + columns
   }
@@ -80,7 +80,7 @@ extension NodeResourceSummary {
 
 extension PodResourceSummary {
   fileprivate var row: [String] {
-    let columns = Self.resources.flatMap { [used[$0], requested($0), limit($0)].map($0.text) }
+    let columns = Self.resources.flatMap { [used[$0], requestedAmount($0), limit($0)].map($0.formatAmount) }
     return [meta.namespace, meta.name, summary.node.isEmpty ? "<none>" : summary.node] + columns
   }
 
@@ -91,7 +91,7 @@ extension PodResourceSummary {
     object["node"] = .string(summary.node)
     for resource in Self.resources {
       object[resource.jsonName] = [
-        "used": JSONValue(orNull: used[resource]), "requested": .number(requested(resource)),
+        "used": JSONValue(orNull: used[resource]), "requested": .number(requestedAmount(resource)),
         "limit": JSONValue(orNull: limit(resource)),
       ]
     }

@@ -2,7 +2,7 @@ public import JSON
 import Objects
 
 /// The measured resource usage of nodes and pods. Values that were not measured are missing.
-public struct Measurements: Sendable {
+public struct UsageMeasurements: Sendable {
   private(set) var nodes: [String: [TopResource: Int64]] = [:]
   private(set) var pods: [String: [TopResource: Int64]] = [:]
 
@@ -12,7 +12,7 @@ public struct Measurements: Sendable {
   public mutating func add(metrics: JSONValue) {
     if let pod = PodUsage(metrics) {
       pods[pod.uid, default: [:]].merge(Self.amounts(of: pod.total)) { $1 }
-    } else if let name = metrics["metadata"]?["name"]?.string, let usage = Usage(metrics["usage"]) {
+    } else if let name = metrics["metadata"]?["name"]?.string, let usage = ResourceUsage(metrics["usage"]) {
       nodes[name, default: [:]].merge(Self.amounts(of: usage)) { $1 }
     }
   }
@@ -26,7 +26,7 @@ public struct Measurements: Sendable {
     }
   }
 
-  private static func amounts(of usage: Usage) -> [TopResource: Int64] {
+  private static func amounts(of usage: ResourceUsage) -> [TopResource: Int64] {
     [.cpu: usage.cpu.milliValue, .memory: usage.memoryBytes]
   }
 }

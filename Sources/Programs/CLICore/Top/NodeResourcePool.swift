@@ -17,7 +17,7 @@ struct NodeResourcePool {
   }
 
   /// Returns the total with each host counted once.
-  func physical(_ resource: TopResource) -> Int64 {
+  func physicalTotal(_ resource: TopResource) -> Int64 {
     groupsByHardware(of: resource).compactMap { $0.map(\.total).max() }.sum
   }
 
@@ -35,11 +35,11 @@ struct NodeResourcePool {
       ("Storage usage is not available for", { $0[.storage].used == nil }),
     ]
     var notes = sharedHosts.map {
-      "\(Self.listed($0)) share one host: each node reports the host's full capacity, "
+      "\(Self.abbreviatedList($0)) share one host: each node reports the host's full capacity, "
         + "but usage is counted once."
     }
     for (text, applies) in caveats where nodes.contains(where: applies) {
-      notes.append("\(text): \(Self.listed(nodes.filter(applies).map(\.name))).")
+      notes.append("\(text): \(Self.abbreviatedList(nodes.filter(applies).map(\.name))).")
     }
     return notes
   }
@@ -57,7 +57,7 @@ struct NodeResourcePool {
     return groups.values.map { $0.map { $0[resource] } }
   }
 
-  private static func listed(_ names: [String]) -> String {
+  private static func abbreviatedList(_ names: [String]) -> String {
     let shown = names.prefix(5)
     let rest = names.count > shown.count ? " and \(names.count - shown.count) more" : ""
     return shown.joined(separator: ", ") + rest

@@ -30,8 +30,8 @@ public struct NodeResourceSummary: Sendable {
   private let used: [TopResource: Int64]
 
   /// Returns the summaries of core/v1 Nodes, given the Pods of all namespaces.
-  public static func all(
-    of nodes: [JSONValue], pods: [JSONValue], measured: Measurements = Measurements()
+  public static func summaries(
+    of nodes: [JSONValue], pods: [JSONValue], measured: UsageMeasurements = UsageMeasurements()
   ) -> [NodeResourceSummary] {
     let active = pods.compactMap(\.object).map(PodSummary.init).filter { !$0.isTerminal }
     let byNode = Dictionary(grouping: active, by: \.node)

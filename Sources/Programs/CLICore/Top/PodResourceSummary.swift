@@ -12,7 +12,7 @@ public struct PodResourceSummary: Sendable {
   static let resources: [TopResource] = [.cpu, .memory, .storage]
 
   /// Reads a core/v1 Pod. Returns nil for a terminated pod, which holds no resources.
-  public init?(_ pod: JSONValue, measured: Measurements) {
+  public init?(_ pod: JSONValue, measured: UsageMeasurements) {
     guard let pod = pod.object else { return nil }
     meta = ObjectMeta(of: pod)
     summary = PodSummary(pod)
@@ -24,7 +24,7 @@ public struct PodResourceSummary: Sendable {
     limits = (main + sidecars).map { ResourceAmounts(CoreV1.Container(value: $0).resources.limits) }
   }
 
-  func requested(_ resource: TopResource) -> Int64 {
+  func requestedAmount(_ resource: TopResource) -> Int64 {
     resource.amount(in: summary.requirements.requests, pods: 1)
   }
 

@@ -36,7 +36,7 @@ public struct TopSortOrder: Sendable {
   public func sorted(_ pods: [PodResourceSummary]) -> [PodResourceSummary] {
     Self.sorted(pods) { pod in
       switch column {
-      case .requested: pod.requested(resource)
+      case .requested: pod.requestedAmount(resource)
       case .used: pod.used[resource]
       case .limit, .total, .free: pod.limit(resource)
       }

@@ -36,10 +36,10 @@ public enum Bcrypt {
     let key = words(cycling: password.prefix(passwordBytesMax).array + [0], count: 18)
     let salt = words(cycling: salt.array, count: 18)
     var cipher = Blowfish()
-    cipher.expand(key, salt: salt)
+    cipher.expandKey(key, salt: salt)
     for _ in 0..<(UInt64(1) << cost) {
-      cipher.expand(key, salt: nil)
-      cipher.expand(salt, salt: nil)
+      cipher.expandKey(key, salt: nil)
+      cipher.expandKey(salt, salt: nil)
     }
     let text = words(cycling: Array("OrpheanBeholderScryDoubt".utf8), count: 6)
     var output = ByteBuffer()
@@ -95,7 +95,7 @@ private struct Blowfish {
   private var state = Blowfish.initial
 
   /// `key` has 18 words, of which a salt uses the first four.
-  mutating func expand(_ key: [UInt32], salt: [UInt32]?) {
+  mutating func expandKey(_ key: [UInt32], salt: [UInt32]?) {
     for index in 0..<Self.subkeyCount { state[index] ^= key[index] }
     var block: (UInt32, UInt32) = (0, 0)
     for index in stride(from: 0, to: state.count, by: 2) {
@@ -110,14 +110,14 @@ private struct Blowfish {
     var (left, right) = (block.0 ^ state[0], block.1)
     var round = 1
     while round < 17 {
-      right ^= mix(left) ^ state[round]
-      left ^= mix(right) ^ state[round + 1]
+      right ^= roundFunction(left) ^ state[round]
+      left ^= roundFunction(right) ^ state[round + 1]
       round += 2
     }
     return (right ^ state[17], left)
   }
 
-  private func mix(_ word: UInt32) -> UInt32 {
+  private func roundFunction(_ word: UInt32) -> UInt32 {
     let boxes = Self.subkeyCount
     let sum = state[boxes + Int(word >> 24)] &+ state[boxes + 256 + Int(word >> 16 & 0xFF)]
     return (sum ^ state[boxes + 512 + Int(word >> 8 & 0xFF)])

@@ -52,7 +52,7 @@ public struct ExternalRequest: Hashable, Sendable {
     guard statuses.contains(Int(status.rawValue)) else { return nil }
     guard redirectCount < Self.redirectsMax else { throw .tooMany }
     guard let location = fields["location"]?.utf8, !location.isEmpty,
-      let target = try? url.following(location), target.effectivePort != nil,
+      let target = try? url.resolvingLocation(location), target.effectivePort != nil,
       ["http", "https"].contains(target.scheme)
     else { throw .invalidLocation }
     guard target.scheme == "https" || url.scheme == "http" else {

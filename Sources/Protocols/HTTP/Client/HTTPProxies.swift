@@ -1,7 +1,7 @@
 import Base
 
 /// The variables `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, interpreted as by Go's `net/http`.
-public struct HTTPProxies: Sendable {
+public struct HTTPProxySettings: Sendable {
   private var variables: [String: Variable] = [:]
   private var exclusions: [Exclusion] = []
 
@@ -16,27 +16,27 @@ public struct HTTPProxies: Sendable {
 
   /// `environment` returns the value of a variable. An uppercase name takes precedence.
   public init(environment: (String) -> String? = { _ in nil }) {
-    func variable(_ name: String) -> Variable? {
+    func environmentVariable(_ name: String) -> Variable? {
       [name, name.lowercased()].map { ($0, environment($0) ?? "") }.first { !$0.1.isEmpty }
     }
-    variables["http"] = variable("HTTP_PROXY")
-    variables["https"] = variable("HTTPS_PROXY")
-    exclusions = (variable("NO_PROXY")?.value ?? "").split(byte: ",").compactMap {
-      Self.exclusion($0.lowercased().filter { !$0.isWhitespace })
+    variables["http"] = environmentVariable("HTTP_PROXY")
+    variables["https"] = environmentVariable("HTTPS_PROXY")
+    exclusions = (environmentVariable("NO_PROXY")?.value ?? "").split(byte: ",").compactMap {
+      Self.parseExclusion($0.lowercased().filter { !$0.isWhitespace })
     }
   }
 
   /// Returns the proxy for a request, or nil for a direct connection. Loopback addresses never use
   /// a proxy.
-  public func proxy(for url: URL) throws(HTTPProxy.Invalid) -> HTTPProxy? {
+  public func proxy(for url: URL) throws(HTTPProxy.InvalidURLError) -> HTTPProxy? {
     let isLocal = url.host == "localhost" || IPAddress(url.host)?.isLoopback == true
     guard let variable = variables[url.scheme], !isLocal,
-      !exclusions.contains(where: { Self.exclusion($0, matches: url) })
+      !exclusions.contains(where: { Self.doesExclusion($0, matches: url) })
     else { return nil }
     return try HTTPProxy(variable.value, variable: variable.name)
   }
 
-  private static func exclusion(_ entry: String) -> Exclusion? {
+  private static func parseExclusion(_ entry: String) -> Exclusion? {
     if entry == "*" { return .all }
     if let address = IPAddress(entry) { return .addresses(IPRange(only: address), port: nil) }
     if entry.contains(byte: "/") { return IPRange(entry).map { .addresses($0, port: nil) } }
@@ -51,16 +51,16 @@ public struct HTTPProxies: Sendable {
     return .domain(suffix: "." + (parent ?? host), includesItself: parent == nil, port: port)
   }
 
-  private static func exclusion(_ exclusion: Exclusion, matches url: URL) -> Bool {
-    func matches(_ port: String?) -> Bool { port == nil || port == url.effectivePort?.description }
+  private static func doesExclusion(_ exclusion: Exclusion, matches url: URL) -> Bool {
+    func matchesPort(_ port: String?) -> Bool { port == nil || port == url.effectivePort?.description }
     switch exclusion {
     case .all: return true
     case .addresses(let range, let port):
       guard let address = IPAddress(url.host) else { return false }
-      return range.contains(address) && matches(port)
+      return range.contains(address) && matchesPort(port)
     case .domain(let suffix, let includesItself, let port):
       let host = includesItself ? "." + url.host : url.host
-      return IPAddress(url.host) == nil && host.hasSuffix(bytes: suffix) && matches(port)
+      return IPAddress(url.host) == nil && host.hasSuffix(bytes: suffix) && matchesPort(port)
     }
   }
 }

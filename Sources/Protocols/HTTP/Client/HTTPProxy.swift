@@ -10,7 +10,7 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
   public let variable: String
 
   /// An invalid proxy URL. It may contain a password, so the error does not repeat it.
-  public struct Invalid: Error, Hashable, Sendable, CustomStringConvertible {
+  public struct InvalidURLError: Error, Hashable, Sendable, CustomStringConvertible {
     public let variable: String
     public let reason: String
 
@@ -20,7 +20,7 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
   public var description: String { "proxy \(url) (\(variable))" }
 
   /// Returns this proxy with an IP address in place of its host name.
-  public func at(_ address: IPAddress) -> HTTPProxy? {
+  public func withAddress(_ address: IPAddress) -> HTTPProxy? {
     var proxy = self
     guard let url = try? URL("http://\(IPEndpoint(address, port: url.effectivePort ?? 80))") else {
       return nil
@@ -29,8 +29,8 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
     return proxy
   }
 
-  public init(_ text: String, variable: String) throws(Invalid) {
-    let invalid = Invalid(
+  public init(_ text: String, variable: String) throws(InvalidURLError) {
+    let invalid = InvalidURLError(
       variable: variable,
       reason: "the proxy must have the form http://HOST:PORT or http://USER:PASSWORD@HOST:PORT; "
         + "https:// and socks5:// proxies are not supported")
@@ -50,7 +50,7 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
     }
     let encoded = Array((login.contains(byte: ":") ? login : login + ":").utf8)
     guard let pair = PercentEncoding.decoded(encoded[...], plusIsSpace: false) else {
-      throw Invalid(variable: variable, reason: "write % as %25 in the user name and password")
+      throw InvalidURLError(variable: variable, reason: "write % as %25 in the user name and password")
     }
     authorization = "Basic " + Base64.encode(Bytes(pair))
   }

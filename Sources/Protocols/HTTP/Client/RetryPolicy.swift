@@ -35,13 +35,13 @@ public struct RetryPolicy: Sendable {
   public static func retryAfter(_ fields: HeaderFields, now: WallTime) -> Duration? {
     guard let value = fields["retry-after"] else { return nil }
     if let seconds = UInt32(value.text) { return .seconds(seconds) }
-    guard let date = time(value) else { return nil }
-    let start = fields["date"].flatMap(time) ?? now
+    guard let date = parseHTTPDate(value) else { return nil }
+    let start = fields["date"].flatMap(parseHTTPDate) ?? now
     return .seconds(max(0, date.milliseconds - start.milliseconds + 999) / 1000)
   }
 
   /// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT`.
-  private static func time(_ date: Bytes) -> WallTime? {
+  private static func parseHTTPDate(_ date: Bytes) -> WallTime? {
     let components = date.text.split(byte: " ")
     guard components.count == 6, let index = months.firstIndex(of: String(components[2])) else {
       return nil

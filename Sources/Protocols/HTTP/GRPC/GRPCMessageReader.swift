@@ -32,21 +32,21 @@ public struct GRPCMessageReader: Sendable {
   ///
   /// Throws `resourceExhausted` for a message that is too large, before or after decompression,
   /// and `internalError` for one that cannot be decompressed.
-  public mutating func next(from input: inout Bytes) throws(GRPCStatus) -> Bytes? {
+  public mutating func nextMessage(from input: inout Bytes) throws(GRPCStatus) -> Bytes? {
     if partial.isEmpty, input.count >= Self.prefixBytes {
       let totalBytes = Self.prefixBytes + (try messageLength(input))
       if input.count >= totalBytes {
-        let message = try message(in: input, end: totalBytes)
+        let message = try decodeMessage(in: input, end: totalBytes)
         input = input.dropFirst(totalBytes)
         return message
       }
     }
-    guard !input.isEmpty, try fillPartial(from: &input) else { return nil }
+    guard !input.isEmpty, try bufferPartialMessage(from: &input) else { return nil }
     let totalBytes = partial.take()
-    return try message(in: totalBytes, end: totalBytes.count)
+    return try decodeMessage(in: totalBytes, end: totalBytes.count)
   }
 
-  private func message(in prefixed: Bytes, end: Int) throws(GRPCStatus) -> Bytes {
+  private func decodeMessage(in prefixed: Bytes, end: Int) throws(GRPCStatus) -> Bytes {
     let sent = prefixed[Self.prefixBytes..<end]
     guard prefixed[0] == Self.compressedFlag else { return sent }
     do {
@@ -64,14 +64,14 @@ public struct GRPCMessageReader: Sendable {
     _ bytes: Bytes, into messages: inout [Bytes]
   ) throws(GRPCStatus) {
     var input = bytes
-    while let message = try next(from: &input) { messages.append(message) }
+    while let message = try nextMessage(from: &input) { messages.append(message) }
   }
 
   static let prefixBytes = 5
   private static let compressedFlag: UInt8 = 1
 
   /// Moves bytes to `partial` until it holds one message. Returns whether the message is complete.
-  private mutating func fillPartial(from input: inout Bytes) throws(GRPCStatus) -> Bool {
+  private mutating func bufferPartialMessage(from input: inout Bytes) throws(GRPCStatus) -> Bool {
     let totalBytes: Int
     if let known = expectedBytes {
       totalBytes = known

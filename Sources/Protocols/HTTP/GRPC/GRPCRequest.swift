@@ -55,7 +55,7 @@ public struct GRPCRequest: Equatable, Sendable {
 
   /// Parses a timeout of 1...8 digits and a unit (H, M, S, m, u or n). Saturates on overflow.
   public static func nanoseconds(timeout text: Bytes) -> UInt64? {
-    guard (2...9).contains(text.count), let value = decimal(text.prefix(text.count - 1)) else {
+    guard (2...9).contains(text.count), let value = parseDecimal(text.prefix(text.count - 1)) else {
       return nil
     }
     let unit: UInt64

@@ -4,7 +4,7 @@ extension HTTP2Connection {
   /// Sends the complete response of a unary call: the headers if not yet sent, the message, and
   /// status OK.
   public mutating func sendUnaryResponse(stream: UInt32, _ message: Bytes) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     if !streams[slot].hasSentHeaders { sendResponseHeaders(stream: stream) }
     sendMessage(stream: stream, message)
     sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)

@@ -31,10 +31,10 @@ public struct GRPCStatus: Error, Hashable, Sendable {
   /// Without a valid `grpc-status` the HTTP status is mapped
   /// (grpc/doc/http-grpc-status-mapping.md).
   public init(trailers: HeaderFields, httpStatus: Bytes?) {
-    if let text = trailers[FieldName.grpcStatus], let code = decimal(text),
+    if let text = trailers[FieldName.grpcStatus], let code = parseDecimal(text),
       code <= UInt64(UInt32.max)
     {
-      let message = trailers[FieldName.grpcMessage].map { PercentCoding.decode($0).text } ?? ""
+      let message = trailers[FieldName.grpcMessage].map { GRPCMessagePercentEncoding.decode($0).text } ?? ""
       self.init(code: UInt32(code), message: message)
       return
     }
@@ -54,7 +54,7 @@ public struct GRPCStatus: Error, Hashable, Sendable {
   public var trailers: HeaderFields {
     var fields: HeaderFields = ["grpc-status": Bytes(String(code))]
     if !message.isEmpty {
-      fields.append("grpc-message", PercentCoding.encode(Bytes(message)))
+      fields.append("grpc-message", GRPCMessagePercentEncoding.encode(Bytes(message)))
     }
     return fields
   }
@@ -62,7 +62,7 @@ public struct GRPCStatus: Error, Hashable, Sendable {
 
 /// The encoding of `grpc-message`: "%" and all bytes other than printable ASCII become %XX
 /// (PROTOCOL-HTTP2.md).
-enum PercentCoding {
+enum GRPCMessagePercentEncoding {
   static func encode(_ bytes: Bytes) -> Bytes {
     let digits = Array("0123456789ABCDEF".utf8)
     var coded = ByteBuffer(capacity: bytes.count)

@@ -25,7 +25,7 @@ struct DynamicTable: Sendable {
   /// Evicts the oldest entries until the new one fits. An entry larger than the table empties it
   /// (§4.4).
   mutating func insert(_ entry: Field) {
-    let size = Self.size(entry)
+    let size = Self.entrySize(entry)
     evict(downTo: bytesMax - size)
     guard size <= bytesMax else { return }
     entries.prepend(entry)
@@ -39,10 +39,10 @@ struct DynamicTable: Sendable {
   }
 
   private mutating func evict(downTo limit: Int) {
-    while bytes > limit, let oldest = entries.popLast() { bytes -= Self.size(oldest) }
+    while bytes > limit, let oldest = entries.popLast() { bytes -= Self.entrySize(oldest) }
   }
 
-  private static func size(_ entry: Field) -> Int {
+  private static func entrySize(_ entry: Field) -> Int {
     entry.field.name.count + entry.field.value.count + 32
   }
 }

@@ -2,7 +2,7 @@ public import Base
 
 /// Decodes header blocks (RFC 7541) and maintains the dynamic table.
 public struct HPACKDecoder: Sendable {
-  public struct Section: Equatable, Sendable {
+  public struct HeaderSection: Equatable, Sendable {
     public let fields: HeaderFields
     /// Whether all names and values contain only characters that RFC 9113 §8.2.1 allows.
     public let isValid: Bool
@@ -29,7 +29,7 @@ public struct HPACKDecoder: Sendable {
     let block: Bytes
     /// Nil if the block references only the static table.
     let generation: UInt64?
-    let section: Section
+    let section: HeaderSection
   }
 
   private static let cachedBlocksMax = 8
@@ -43,13 +43,13 @@ public struct HPACKDecoder: Sendable {
 
   /// Decodes a complete block. After an error, the table is out of sync and the decoder is
   /// unusable.
-  public mutating func decode(_ block: Bytes) throws(HPACKError) -> Section {
+  public mutating func decode(_ block: Bytes) throws(HPACKError) -> HeaderSection {
     for cacheIndex in cache.indices where cache[cacheIndex].generation ?? generation == generation {
       if cache[cacheIndex].block == block { return cache[cacheIndex].section }
     }
     var parser = HeaderBlockParser(block: block)
     let generationBefore = generation
-    let section = try parser.run(table: &table, tableBytesMax, listBytesMax)
+    let section = try parser.parse(table: &table, tableBytesMax, listBytesMax)
     if parser.changedTable { generation &+= 1 }
     let isStable = generation == generationBefore && generation == lastGeneration
     lastGeneration = generation
@@ -59,7 +59,7 @@ public struct HPACKDecoder: Sendable {
     return section
   }
 
-  private mutating func addToCache(_ block: Bytes, generation: UInt64?, _ section: Section) {
+  private mutating func addToCache(_ block: Bytes, generation: UInt64?, _ section: HeaderSection) {
     guard block.count <= Self.cachedBlockBytesMax else { return }
     // Copy the block, because it is a slice of a large read buffer.
     var copy = ByteBuffer(capacity: block.count)
@@ -93,25 +93,25 @@ private struct HeaderBlockParser {
     fields.reserveCapacity(12)
   }
 
-  mutating func run(
+  mutating func parse(
     table: inout DynamicTable, _ tableBytesMax: Int, _ listBytesMax: Int
-  ) throws(HPACKError) -> HPACKDecoder.Section {
+  ) throws(HPACKError) -> HPACKDecoder.HeaderSection {
     while offset < block.count {
       let first = block[offset]
       if first & 0x80 != 0 {
         // §6.1: indexed.
-        let entry = try lookUp(try integer(prefixBits: 7), table)
+        let entry = try lookUp(try readInteger(prefixBits: 7), table)
         isValid = isValid && entry.isValid
         try append(entry.field, listBytesMax)
       } else if first & 0xC0 == 0x40 {
         // §6.2.1: literal with incremental indexing.
-        let entry = try literal(prefixBits: 6, table)
+        let entry = try readLiteralField(prefixBits: 6, table)
         table.insert(entry)
         changedTable = true
         try append(entry.field, listBytesMax)
       } else if first & 0xE0 == 0x20 {
         // §6.3: table size update, allowed only at the start of a block (§4.2).
-        let size = try integer(prefixBits: 5)
+        let size = try readInteger(prefixBits: 5)
         guard listBytes == 0, size <= UInt32(clamping: tableBytesMax) else {
           throw .badTableSize(size)
         }
@@ -119,10 +119,10 @@ private struct HeaderBlockParser {
         changedTable = true
       } else {
         // §6.2.2 and §6.2.3: literal without indexing.
-        try append(try literal(prefixBits: 4, table).field, listBytesMax)
+        try append(try readLiteralField(prefixBits: 4, table).field, listBytesMax)
       }
     }
-    return HPACKDecoder.Section(
+    return HPACKDecoder.HeaderSection(
       fields: HeaderFields(fields), isValid: isValid, isTooLarge: isTooLarge)
   }
 
@@ -148,28 +148,28 @@ private struct HeaderBlockParser {
     return entry
   }
 
-  private mutating func literal(
+  private mutating func readLiteralField(
     prefixBits: UInt8, _ table: DynamicTable
   ) throws(HPACKError) -> DynamicTable.Field {
-    let index = try integer(prefixBits: prefixBits)
+    let index = try readInteger(prefixBits: prefixBits)
     let name: Bytes
     var isValidField = true
     if index == 0 {
-      name = try string()
+      name = try readString()
       isValidField = FieldSyntax.isValidName(name)
     } else {
       let entry = try lookUp(index, table)
       name = entry.field.name
       isValidField = entry.isValid || FieldSyntax.isValidName(name)
     }
-    let value = try string()
+    let value = try readString()
     isValidField = isValidField && FieldSyntax.isValidValue(value)
     isValid = isValid && isValidField
     return DynamicTable.Field(field: HeaderField(name, value), isValid: isValidField)
   }
 
   /// Reads an integer (§5.1) of at most 2^32-1, with at most five continuation octets.
-  private mutating func integer(prefixBits: UInt8) throws(HPACKError) -> UInt32 {
+  private mutating func readInteger(prefixBits: UInt8) throws(HPACKError) -> UInt32 {
     let prefixMax = UInt64(1) << UInt64(prefixBits) - 1
     guard offset < block.count else { throw .truncated }
     var value = UInt64(block[offset]) & prefixMax
@@ -189,10 +189,10 @@ private struct HeaderBlockParser {
   }
 
   /// Reads a string (§5.2). Returns a copy, so that stored fields do not retain the read buffer.
-  private mutating func string() throws(HPACKError) -> Bytes {
+  private mutating func readString() throws(HPACKError) -> Bytes {
     guard offset < block.count else { throw .truncated }
     let isHuffman = block[offset] & 0x80 != 0
-    let length = Int(try integer(prefixBits: 7))
+    let length = Int(try readInteger(prefixBits: 7))
     guard length <= block.count - offset else { throw .truncated }
     let raw = block[offset..<offset + length]
     offset += length

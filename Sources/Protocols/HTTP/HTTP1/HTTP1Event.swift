@@ -13,7 +13,7 @@ public struct HTTP1RequestHead: Equatable, Sendable {
   /// Whether the client sent `Expect: 100-continue` and waits before it sends the body.
   public let expectsContinue: Bool
 
-  public var contentLength: UInt64? { fields[FieldName.contentLength].flatMap(decimal) }
+  public var contentLength: UInt64? { fields[FieldName.contentLength].flatMap(parseDecimal) }
 }
 
 /// The head of a final response (RFC 9112 §4). Field names are lower case.

@@ -52,7 +52,7 @@ public struct HTTP1Parser: Sendable {
     do throws(HTTP1Error) {
       while !input.isEmpty {
         if case .failed = state { return }
-        try advance(&input, &events)
+        try parseNextElement(&input, &events)
       }
     } catch {
       state = .failed
@@ -74,7 +74,7 @@ public struct HTTP1Parser: Sendable {
     }
   }
 
-  private mutating func advance(
+  private mutating func parseNextElement(
     _ input: inout Bytes, _ events: inout [HTTP1Event]
   ) throws(HTTP1Error) {
     switch state {
@@ -91,7 +91,7 @@ public struct HTTP1Parser: Sendable {
       readBody(remaining, from: &input, &events)
     case .chunkSize:
       guard let text = try readLine(&input) else { return }
-      let size = try chunkSize(text)
+      let size = try parseChunkSize(text)
       headBytes = 0
       state = size == 0 ? .trailers : .chunk(size)
     case .chunk(let remaining):
@@ -158,10 +158,10 @@ public struct HTTP1Parser: Sendable {
 
   private mutating func appendField(_ text: Bytes) throws(HTTP1Error) {
     guard fields.count < limits.fieldsMax else { throw .headTooLarge }
-    fields.append(try HTTP1Syntax.field(text))
+    fields.append(try HTTP1Syntax.parseField(text))
   }
 
-  private func chunkSize(_ text: Bytes) throws(HTTP1Error) -> UInt64 {
+  private func parseChunkSize(_ text: Bytes) throws(HTTP1Error) -> UInt64 {
     var size: UInt64 = 0
     var digits = 0
     while digits < text.count, let digit = text[digits].hexDigitValue {
@@ -185,11 +185,11 @@ public struct HTTP1Parser: Sendable {
     headBytes = 0
     switch role {
     case .server:
-      let head = try HTTP1Syntax.requestHead(first, section)
+      let head = try HTTP1Syntax.parseRequestHead(first, section)
       events.append(.request(head))
       try startBody(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
     case .client:
-      let head = try HTTP1Syntax.responseHead(first, section)
+      let head = try HTTP1Syntax.parseResponseHead(first, section)
       guard head.status.rawValue >= 200 || head.status == .switchingProtocols else {
         state = .startLine
         return

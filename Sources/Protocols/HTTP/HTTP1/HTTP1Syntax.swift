@@ -10,7 +10,7 @@ enum HTTP1BodyFraming: Equatable {
 /// The grammar of start lines and fields (RFC 9112 §3-6).
 enum HTTP1Syntax {
   /// Allocated once, because a literal allocates on each use.
-  private enum Name {
+  private enum CommonTokens {
     static let host = Bytes("host")
     static let expect = Bytes("expect")
     static let connection = Bytes("connection")
@@ -18,7 +18,7 @@ enum HTTP1Syntax {
     static let http11 = Bytes("HTTP/1.1")
   }
 
-  static func requestHead(
+  static func parseRequestHead(
     _ line: Bytes, _ fields: HeaderFields
   ) throws(HTTP1Error) -> HTTP1RequestHead {
     let first = spaceOffset(line, from: 0)
@@ -27,27 +27,27 @@ enum HTTP1Syntax {
       throw .badStartLine
     }
     let (method, target) = (line.prefix(first), line[first + 1..<second])
-    guard isToken(method), !target.isEmpty, isVisible(target) else { throw .badStartLine }
-    let minor = try minorVersion(line.dropFirst(second + 1))
+    guard isToken(method), !target.isEmpty, isVisibleASCII(target) else { throw .badStartLine }
+    let minor = try parseMinorVersion(line.dropFirst(second + 1))
     var hosts = 0
-    for field in fields where field.name == Name.host { hosts += 1 }
+    for field in fields where field.name == CommonTokens.host { hosts += 1 }
     guard hosts == 1 || (hosts == 0 && minor == 0) else { throw .badHost }
     return HTTP1RequestHead(
       method: method, target: target, minorVersion: minor, fields: fields,
       keepAlive: keepsAlive(fields, minor),
       expectsContinue: minor == 1
-        && fields[Name.expect].map(lowercased) == "100-continue")
+        && fields[CommonTokens.expect].map(lowercased) == "100-continue")
   }
 
-  static func responseHead(
+  static func parseResponseHead(
     _ line: Bytes, _ fields: HeaderFields
   ) throws(HTTP1Error) -> HTTP1ResponseHead {
     // The reason phrase may hold spaces or be absent.
     guard line.count >= 12, line[8] == 0x20, line.count == 12 || line[12] == 0x20 else {
       throw .badStartLine
     }
-    let minor = try minorVersion(line.prefix(8))
-    guard let status = decimal(line[9..<12]), (100...599).contains(status) else {
+    let minor = try parseMinorVersion(line.prefix(8))
+    guard let status = parseDecimal(line[9..<12]), (100...599).contains(status) else {
       throw .badStartLine
     }
     return HTTP1ResponseHead(
@@ -56,7 +56,7 @@ enum HTTP1Syntax {
   }
 
   /// Splits a field line; the name becomes lower case.
-  static func field(_ line: Bytes) throws(HTTP1Error) -> HeaderField {
+  static func parseField(_ line: Bytes) throws(HTTP1Error) -> HeaderField {
     guard let colon = line.firstOffset(where: { $0 == UInt8(ascii: ":") }),
       isToken(line.prefix(colon))
     else { throw .badField }
@@ -73,7 +73,7 @@ enum HTTP1Syntax {
   /// Returns nil if the fields specify no body framing.
   static func bodyFraming(_ fields: HeaderFields) throws(HTTP1Error) -> HTTP1BodyFraming? {
     let lengths = fields.values(of: FieldName.contentLength)
-    let codings = fields.values(of: Name.transferEncoding)
+    let codings = fields.values(of: CommonTokens.transferEncoding)
     if !codings.isEmpty {
       guard lengths.isEmpty else { throw .badLength }
       guard codings.count == 1, lowercased(codings[0]) == "chunked" else {
@@ -82,21 +82,21 @@ enum HTTP1Syntax {
       return .chunked
     }
     guard let first = lengths.first else { return nil }
-    guard lengths.count == 1, let length = decimal(first), length <= UInt64(Int64.max) else {
+    guard lengths.count == 1, let length = parseDecimal(first), length <= UInt64(Int64.max) else {
       throw .badLength
     }
     return .length(length)
   }
 
-  private static func minorVersion(_ text: Bytes) throws(HTTP1Error) -> UInt8 {
-    if text == Name.http11 { return 1 }
+  private static func parseMinorVersion(_ text: Bytes) throws(HTTP1Error) -> UInt8 {
+    if text == CommonTokens.http11 { return 1 }
     if text == "HTTP/1.0" { return 0 }
     throw text.hasPrefix("HTTP/") ? .badVersion : .badStartLine
   }
 
   private static func keepsAlive(_ fields: HeaderFields, _ minor: UInt8) -> Bool {
     var isKeepAlive = minor == 1
-    for value in fields.values(of: Name.connection) {
+    for value in fields.values(of: CommonTokens.connection) {
       for option in value.array.split(separator: UInt8(ascii: ",")) {
         switch lowercased(trimmed(Bytes(Array(option)))) {
         case "close": return false
@@ -145,7 +145,7 @@ enum HTTP1Syntax {
     }
   }
 
-  private static func isVisible(_ text: Bytes) -> Bool {
+  private static func isVisibleASCII(_ text: Bytes) -> Bool {
     text.firstOffset { !(0x21...0x7E).contains($0) } == nil
   }
 }

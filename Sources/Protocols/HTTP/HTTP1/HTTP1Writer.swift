@@ -83,13 +83,13 @@ public enum HTTP1Writer {
     guard value.hasBreak else { return buffer.write(value) }
     for offset in 0..<value.count {
       let byte = value[offset]
-      buffer.write(isBreak(byte) ? 0x20 : byte)
+      buffer.write(isLineBreakOrNUL(byte) ? 0x20 : byte)
     }
   }
 }
 
-private func isBreak(_ byte: UInt8) -> Bool { byte == 0 || byte == 0x0A || byte == 0x0D }
+private func isLineBreakOrNUL(_ byte: UInt8) -> Bool { byte == 0 || byte == 0x0A || byte == 0x0D }
 
 extension Bytes {
-  fileprivate var hasBreak: Bool { firstOffset(where: isBreak) != nil }
+  fileprivate var hasBreak: Bool { firstOffset(where: isLineBreakOrNUL) != nil }
 }

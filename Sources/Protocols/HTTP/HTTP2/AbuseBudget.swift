@@ -9,7 +9,7 @@ struct AbuseBudget: Sendable {
     remaining = max
   }
 
-  mutating func spend(_ amount: Int = 1) -> Bool {
+  mutating func trySpend(_ amount: Int = 1) -> Bool {
     remaining -= amount
     return remaining >= 0
   }
@@ -18,7 +18,7 @@ struct AbuseBudget: Sendable {
     remaining = min(max, remaining + amount)
   }
 
-  mutating func refill() {
+  mutating func refillCompletely() {
     remaining = max
   }
 }

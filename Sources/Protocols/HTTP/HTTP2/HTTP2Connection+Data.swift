@@ -32,33 +32,33 @@ extension HTTP2Connection {
     guard header.length <= receiveWindow else { throw .flowControl }
     receiveWindow -= header.length
     uncredited += header.length
-    creditConnection()
+    updateConnectionWindow()
     let endStream = header.has(FrameFlags.endStream)
-    if bodyBytes == 0 && !endStream { try spendControl() }
-    guard let slot = streams.find(stream) else {
+    if bodyBytes == 0 && !endStream { try spendControlBudget() }
+    guard let slot = streams.findAndCacheSlot(stream) else {
       guard !isIdle(stream) else { throw .badStream(type: header.type, stream: stream) }
-      return .discarded(try receiveOnClosed(stream))
+      return .discarded(try receiveOnClosedStream(stream))
     }
-    if streams[slot].isRemoteClosed { return .discarded(try streamError(stream, .streamClosed)) }
+    if streams[slot].isRemoteClosed { return .discarded(try resetStreamWithError(stream, .streamClosed)) }
     guard streams[slot].hasReceivedHeaders else {
-      return .discarded(try streamError(stream, .protocolError))
+      return .discarded(try resetStreamWithError(stream, .protocolError))
     }
     guard header.length <= streams[slot].receiveWindow else {
-      return .discarded(try streamError(stream, .flowControlError))
+      return .discarded(try resetStreamWithError(stream, .flowControlError))
     }
     streams[slot].receiveWindow -= header.length
     if role == .server && streams[slot].isLocalClosed {
       streams[slot].droppableBytes -= header.length
       guard streams[slot].droppableBytes > 0 else {
         writeReset(stream: stream, .noError)
-        remove(slot)
+        removeStream(slot)
         return .discarded(.reset(stream: stream, .noError))
       }
     }
     if let remaining = streams[slot].contentRemaining {
       let length = UInt64(bodyBytes)
       guard length <= remaining, !endStream || length == remaining else {
-        return .discarded(try streamError(stream, .protocolError))
+        return .discarded(try resetStreamWithError(stream, .protocolError))
       }
       streams[slot].contentRemaining = remaining - length
     }
@@ -68,16 +68,16 @@ extension HTTP2Connection {
   /// Updates the stream after the last byte of an accepted frame has been delivered.
   private mutating func finishData(_ header: FrameHeader, _ slot: Int) {
     if header.has(FrameFlags.endStream) {
-      closeRemote(slot)
+      closeRemoteSide(slot)
     } else {
       streams[slot].uncredited += header.length
-      creditStream(slot)
+      updateStreamWindow(slot)
     }
   }
 
   // MARK: - Long frames
 
-  func isLongData(_ header: FrameHeader) -> Bool {
+  func isLongDataFrame(_ header: FrameHeader) -> Bool {
     header.type == FrameType.data && !header.has(FrameFlags.padded)
       && header.length >= DataInProgress.bytesMin
   }
@@ -101,7 +101,7 @@ extension HTTP2Connection {
     data.remaining -= part.count
     longData = data.remaining == 0 ? nil : data
     // The stream may have been closed since the frame started.
-    guard data.isAccepted, let slot = streams.find(data.header.stream) else { return nil }
+    guard data.isAccepted, let slot = streams.findAndCacheSlot(data.header.stream) else { return nil }
     if data.remaining == 0 { finishData(data.header, slot) }
     let endsHere = data.remaining == 0 && data.header.has(FrameFlags.endStream)
     return .data(stream: data.header.stream, part, endStream: endsHere)

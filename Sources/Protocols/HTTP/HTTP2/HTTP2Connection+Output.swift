@@ -8,7 +8,7 @@ extension HTTP2Connection {
   public mutating func takeOutput(into events: inout [HTTP2Event]) -> Bytes? {
     while sendWindow > 0, output.count < limits.outputBytesMax, let stream = readyStreams.popFirst()
     {
-      guard let slot = streams.find(stream) else {
+      guard let slot = streams.findAndCacheSlot(stream) else {
         staleReadyCount -= 1
         continue
       }
@@ -40,24 +40,24 @@ extension HTTP2Connection {
     let isLast = length == streams[slot].queuedBytes
     let endsHere = isLast && streams[slot].isEnded && streams[slot].trailers == nil
     writeDataHeader(slot, length, endStream: endsHere)
-    dequeue(slot, length)
+    moveQueuedBytesToOutput(slot, length)
     if streams[slot].isCongested && streams[slot].queuedBytes <= limits.writableBytes {
       streams[slot].isCongested = false
       if !streams[slot].isEnded { events.append(.writable(stream: stream)) }
     }
     if !isLast {
-      schedule(slot)
+      scheduleStream(slot)
     } else if endsHere {
-      closeLocal(slot)
+      closeLocalSide(slot)
     } else if let trailers = streams[slot].trailers {
       streams[slot].trailers = nil
       writeHeaders(stream, trailers, endStream: true)
-      closeLocal(slot)
+      closeLocalSide(slot)
     }
   }
 
   /// Moves `length` queued bytes to the output. This is the only time they are copied.
-  private mutating func dequeue(_ slot: Int, _ length: Int) {
+  private mutating func moveQueuedBytesToOutput(_ slot: Int, _ length: Int) {
     streams[slot].queuedBytes -= length
     var remaining = length
     while remaining > 0, let chunk = streams[slot].queue.popFirst() {
@@ -69,7 +69,7 @@ extension HTTP2Connection {
   }
 
   /// Appends the stream to `readyStreams` if it has queued bytes and an open window.
-  mutating func schedule(_ slot: Int) {
+  mutating func scheduleStream(_ slot: Int) {
     guard !streams[slot].isScheduled, streams[slot].queuedBytes > 0, streams[slot].sendWindow > 0
     else { return }
     streams[slot].isScheduled = true
@@ -84,7 +84,7 @@ extension HTTP2Connection {
     var active = Deque<UInt32>()
     for position in 0..<readyStreams.count {
       let stream = readyStreams[position]
-      if let slot = streams.peek(stream), streams[slot].isScheduled { active.append(stream) }
+      if let slot = streams.findSlot(stream), streams[slot].isScheduled { active.append(stream) }
     }
     readyStreams = active
     staleReadyCount = 0

@@ -4,7 +4,7 @@ public import Base
 extension HTTP2Connection {
   /// Consumes bytes from the front of `input` and returns the next event, or nil when all input is
   /// consumed. No event follows `.failed`.
-  public mutating func next(from input: inout Bytes) -> HTTP2Event? {
+  public mutating func nextEvent(from input: inout Bytes) -> HTTP2Event? {
     if let stream = unreportedRefusedStreams.popFirst() {
       return .reset(stream: stream, .refusedStream)
     }
@@ -18,13 +18,13 @@ extension HTTP2Connection {
       }
       return nil
     } catch {
-      return fail(error)
+      return failConnection(error)
     }
   }
 
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP2Event]) {
     var input = bytes
-    while let event = next(from: &input) { events.append(event) }
+    while let event = nextEvent(from: &input) { events.append(event) }
   }
 
   private mutating func receivePreface(_ input: inout Bytes) throws(HTTP2ConnectionError) {
@@ -43,32 +43,32 @@ extension HTTP2Connection {
     if longData != nil { return receiveLongData(&input) }
     if partial.isEmpty, input.count >= FrameHeader.bytes {
       let header = FrameHeader(input)
-      try check(header)
+      try validateFrameHeader(header)
       let frameBytes = FrameHeader.bytes + header.length
       if input.count >= frameBytes {
         let payload = input[FrameHeader.bytes..<frameBytes]
         input = input.dropFirst(frameBytes)
-        return try receive(header, payload)
+        return try handleFrame(header, payload)
       }
-      if isLongData(header) {
+      if isLongDataFrame(header) {
         input = input.dropFirst(FrameHeader.bytes)
         return try startLongData(header)
       }
     }
-    fillPartial(to: FrameHeader.bytes, from: &input)
+    bufferPartialFrame(to: FrameHeader.bytes, from: &input)
     guard partial.count >= FrameHeader.bytes else { return nil }
     let header = FrameHeader(partial.bytes)
-    try check(header)
-    if isLongData(header) {
+    try validateFrameHeader(header)
+    if isLongDataFrame(header) {
       partial.removeAll()
       return try startLongData(header)
     }
-    fillPartial(to: FrameHeader.bytes + header.length, from: &input)
+    bufferPartialFrame(to: FrameHeader.bytes + header.length, from: &input)
     guard partial.count == FrameHeader.bytes + header.length else { return nil }
-    return try receive(header, partial.take().dropFirst(FrameHeader.bytes))
+    return try handleFrame(header, partial.take().dropFirst(FrameHeader.bytes))
   }
 
-  private mutating func fillPartial(to count: Int, from input: inout Bytes) {
+  private mutating func bufferPartialFrame(to count: Int, from input: inout Bytes) {
     let missing = count - partial.count
     guard missing > 0 else { return }
     partial.write(input.prefix(missing))
@@ -76,7 +76,7 @@ extension HTTP2Connection {
   }
 
   /// Validates a frame header before its payload has arrived.
-  private func check(_ header: FrameHeader) throws(HTTP2ConnectionError) {
+  private func validateFrameHeader(_ header: FrameHeader) throws(HTTP2ConnectionError) {
     guard header.length <= limits.frameBytesMax else {
       throw .frameTooLarge(bytes: header.length)
     }
@@ -94,7 +94,7 @@ extension HTTP2Connection {
     }
   }
 
-  private mutating func receive(
+  private mutating func handleFrame(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     switch header.type {
@@ -109,7 +109,7 @@ extension HTTP2Connection {
     case FrameType.goAway: return try receiveGoAway(header, payload)
     case FrameType.windowUpdate: return try receiveWindowUpdate(header, payload)
     default:
-      try spendControl()  // RFC 9113 §5.5: unknown types are ignored.
+      try spendControlBudget()  // RFC 9113 §5.5: unknown types are ignored.
       return nil
     }
   }
@@ -118,8 +118,8 @@ extension HTTP2Connection {
     guard hadEnough else { throw .abuse(abuse) }
   }
 
-  mutating func spendControl(_ amount: Int = 1) throws(HTTP2ConnectionError) {
-    try requireBudget(controlBudget.spend(amount), .controlFlood)
+  mutating func spendControlBudget(_ amount: Int = 1) throws(HTTP2ConnectionError) {
+    try requireBudget(controlBudget.trySpend(amount), .controlFlood)
   }
 
   /// Whether `stream` has not been opened yet (RFC 9113 §5.1, idle).
@@ -147,14 +147,14 @@ extension HTTP2Connection {
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard header.stream != 0 else { throw .badStream(type: header.type, stream: 0) }
-    try spendControl()
+    try spendControlBudget()
     // Priorities are deprecated and ignored (RFC 9113 §5.3.2), but the frame size is still checked
     // (§6.3).
     guard payload.count == 5 else {
       guard !isIdle(header.stream) else {
         throw .badFrameSize(type: header.type, bytes: payload.count)
       }
-      return try streamError(header.stream, .frameSizeError)
+      return try resetStreamWithError(header.stream, .frameSizeError)
     }
     return nil
   }
@@ -168,12 +168,12 @@ extension HTTP2Connection {
     guard header.stream != 0, !isIdle(header.stream) else {
       throw .badStream(type: header.type, stream: header.stream)
     }
-    guard let slot = streams.find(header.stream) else {
-      try spendControl()
+    guard let slot = streams.findAndCacheSlot(header.stream) else {
+      try spendControlBudget()
       return nil
     }
-    if role == .server { try requireBudget(resetBudget.spend(), .rapidReset) }
-    remove(slot)
+    if role == .server { try requireBudget(resetBudget.trySpend(), .rapidReset) }
+    removeStream(slot)
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 0))
     return .reset(stream: header.stream, code)
   }
@@ -188,7 +188,7 @@ extension HTTP2Connection {
     }
     hasReceivedSettings = true
     // SETTINGS can affect every stream, so it costs more than other control frames.
-    try spendControl(isAck ? 1 : 10)
+    try spendControlBudget(isAck ? 1 : 10)
     guard !isAck else { return nil }
     let before = peerSettings
     for offset in stride(from: 0, to: payload.count, by: 6) {
@@ -218,7 +218,7 @@ extension HTTP2Connection {
     for slot in streams.usedSlots {
       streams[slot].sendWindow += delta
       guard streams[slot].sendWindow <= 0x7FFF_FFFF else { throw .flowControl }
-      schedule(slot)
+      scheduleStream(slot)
     }
   }
 
@@ -230,7 +230,7 @@ extension HTTP2Connection {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
     let opaque = UInt64(payload.bigEndian32(at: 0)) << 32 | UInt64(payload.bigEndian32(at: 4))
-    try spendControl()
+    try spendControlBudget()
     if header.has(FrameFlags.ack) { return .pong(opaque) }
     try checkOutputFlood()
     writePing(opaque, flags: FrameFlags.ack)
@@ -244,14 +244,14 @@ extension HTTP2Connection {
     guard payload.count >= 8 else {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
-    try spendControl()
+    try spendControlBudget()
     let last = payload.bigEndian32(at: 0) & 0x7FFF_FFFF
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 4))
     hasReceivedGoAway = true
     if role == .client {
       for stream in streams.usedSlots.map({ streams[$0].id }).filter({ $0 > last }).sorted() {
-        guard let slot = streams.find(stream) else { continue }
-        remove(slot)
+        guard let slot = streams.findAndCacheSlot(stream) else { continue }
+        removeStream(slot)
         unreportedRefusedStreams.append(stream)
       }
     }
@@ -264,7 +264,7 @@ extension HTTP2Connection {
     guard payload.count == 4 else {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
-    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControl() }
+    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControlBudget() }
     let increment = Int(payload.bigEndian32(at: 0) & 0x7FFF_FFFF)
     if header.stream == 0 {
       guard increment > 0 else { throw .zeroIncrement }
@@ -272,18 +272,18 @@ extension HTTP2Connection {
       guard sendWindow <= 0x7FFF_FFFF else { throw .flowControl }
       return nil
     }
-    guard let slot = streams.find(header.stream) else {
+    guard let slot = streams.findAndCacheSlot(header.stream) else {
       guard !isIdle(header.stream) else {
         throw .badStream(type: header.type, stream: header.stream)
       }
       return nil
     }
-    guard increment > 0 else { return try streamError(header.stream, .protocolError) }
+    guard increment > 0 else { return try resetStreamWithError(header.stream, .protocolError) }
     streams[slot].sendWindow += increment
     guard streams[slot].sendWindow <= 0x7FFF_FFFF else {
-      return try streamError(header.stream, .flowControlError)
+      return try resetStreamWithError(header.stream, .flowControlError)
     }
-    schedule(slot)
+    scheduleStream(slot)
     return nil
   }
 }

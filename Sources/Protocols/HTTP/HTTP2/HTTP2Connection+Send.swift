@@ -22,17 +22,17 @@ extension HTTP2Connection {
 
   /// Sends headers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendHeaders(stream: UInt32, encoded block: Bytes, endStream: Bool) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     precondition(!streams[slot].hasSentHeaders, "a message has one header section")
     streams[slot].hasSentHeaders = true
     streams[slot].isEnded = endStream
     writeHeaders(stream, block, endStream: endStream)
-    if endStream { closeLocal(slot) }
+    if endStream { closeLocalSide(slot) }
   }
 
   /// Sends body bytes. They are queued while flow control or the output limit blocks them.
   public mutating func sendData(stream: UInt32, _ bytes: Bytes, endStream: Bool) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     checkSendable(slot)
     streams[slot].isEnded = endStream
     if canWriteNow(slot, bytes.count) {
@@ -40,17 +40,17 @@ extension HTTP2Connection {
         writeDataHeader(slot, bytes.count, endStream: endStream)
         output.write(bytes)
       }
-      if endStream { closeLocal(slot) }
+      if endStream { closeLocalSide(slot) }
       return
     }
     enqueue(slot, bytes)
-    schedule(slot)
+    scheduleStream(slot)
   }
 
   /// Sends a gRPC message with its 5-byte prefix (flag 0, length). The message is copied at most
   /// once.
   public mutating func sendMessage(stream: UInt32, _ message: Bytes, endStream: Bool = false) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     checkSendable(slot)
     precondition(message.count <= UInt32.max, "a gRPC message's length has 32 bits")
     streams[slot].isEnded = endStream
@@ -60,7 +60,7 @@ extension HTTP2Connection {
       output.write(UInt8(0))
       output.write(bigEndian: UInt32(message.count))
       output.write(message)
-      if endStream { closeLocal(slot) }
+      if endStream { closeLocalSide(slot) }
       return
     }
     let isSmall = message.count < FrameLimits.dataBytesMax
@@ -68,9 +68,9 @@ extension HTTP2Connection {
     prefix.write(UInt8(0))
     prefix.write(bigEndian: UInt32(message.count))
     if isSmall { prefix.write(message) }
-    append(slot, prefix.take())
-    if !isSmall { append(slot, message) }
-    schedule(slot)
+    appendToQueue(slot, prefix.take())
+    if !isSmall { appendToQueue(slot, message) }
+    scheduleStream(slot)
   }
 
   /// Sends trailers, which end the stream.
@@ -80,12 +80,12 @@ extension HTTP2Connection {
 
   /// Sends trailers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendTrailers(stream: UInt32, encoded block: Bytes) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     checkSendable(slot)
     streams[slot].isEnded = true
     if streams[slot].queuedBytes == 0 {
       writeHeaders(stream, block, endStream: true)
-      closeLocal(slot)
+      closeLocalSide(slot)
     } else {
       streams[slot].trailers = block
     }
@@ -94,16 +94,16 @@ extension HTTP2Connection {
   /// Server only, before responding: reads and discards the rest of the request instead of
   /// resetting the stream. A reset makes some clients, such as curl 7.88, lose the response.
   public mutating func discardRemainingRequest(stream: UInt32) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     streams[slot].droppableBytes = limits.droppedBytesMax
   }
 
   /// Sends RST_STREAM. The stream's queued data is dropped, and it produces no more events.
   public mutating func reset(stream: UInt32, _ code: HTTP2ErrorCode) {
-    guard let slot = streams.find(stream) else { return }
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     // A client's stream without HEADERS is idle for the server, which must not see RST_STREAM.
     if role == .server || streams[slot].hasSentHeaders { writeReset(stream: stream, code) }
-    remove(slot)
+    removeStream(slot)
   }
 
   /// Sends a PING. The peer's acknowledgement produces `.pong` with the same number.
@@ -139,14 +139,14 @@ extension HTTP2Connection {
   /// Queues bytes. A small slice is copied, because a slow reader would otherwise retain one large
   /// buffer per slice.
   private mutating func enqueue(_ slot: Int, _ bytes: Bytes) {
-    guard bytes.count < FrameLimits.dataBytesMax else { return append(slot, bytes) }
+    guard bytes.count < FrameLimits.dataBytesMax else { return appendToQueue(slot, bytes) }
     guard !bytes.isEmpty else { return }
     var copy = ByteBuffer(capacity: bytes.count)
     copy.write(bytes)
-    append(slot, copy.take())
+    appendToQueue(slot, copy.take())
   }
 
-  private mutating func append(_ slot: Int, _ bytes: Bytes) {
+  private mutating func appendToQueue(_ slot: Int, _ bytes: Bytes) {
     streams[slot].queue.append(bytes)
     streams[slot].queuedBytes += bytes.count
     if streams[slot].queuedBytes > limits.congestedBytes { streams[slot].isCongested = true }

@@ -20,7 +20,7 @@ extension HTTP2Connection {
     }
     let endStream = header.has(FrameFlags.endStream)
     if header.has(FrameFlags.endHeaders) {
-      return try receiveSection(header.stream, block, endStream: endStream)
+      return try receiveHeaderBlock(header.stream, block, endStream: endStream)
     }
     var buffer = ByteBuffer(capacity: block.count * 2)
     buffer.write(block)
@@ -44,40 +44,40 @@ extension HTTP2Connection {
       headerBlock = open
       return nil
     }
-    return try receiveSection(open.stream, open.block.take(), endStream: open.endStream)
+    return try receiveHeaderBlock(open.stream, open.block.take(), endStream: open.endStream)
   }
 
-  private mutating func receiveSection(
+  private mutating func receiveHeaderBlock(
     _ stream: UInt32, _ block: Bytes, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     // Decode even if the stream is rejected, to keep the HPACK table in sync (§4.3).
-    let section: HPACKDecoder.Section
+    let section: HPACKDecoder.HeaderSection
     do throws(HPACKError) {
       section = try decoder.decode(block)
     } catch {
       throw .compression(error)
     }
-    if let slot = streams.find(stream) {
+    if let slot = streams.findAndCacheSlot(stream) {
       if streams[slot].isRemoteClosed {
-        return try streamError(stream, .streamClosed)
+        return try resetStreamWithError(stream, .streamClosed)
       }
       // Oversized trailers or response headers can only be reported with a reset.
-      if section.isTooLarge { return try streamError(stream, .enhanceYourCalm) }
+      if section.isTooLarge { return try resetStreamWithError(stream, .enhanceYourCalm) }
       if streams[slot].hasReceivedHeaders {
         return try receiveTrailers(slot, section, endStream: endStream)
       }
       return try receiveResponse(slot, section, endStream: endStream)
     }
-    guard role == .server, isIdle(stream) else { return try receiveOnClosed(stream) }
+    guard role == .server, isIdle(stream) else { return try receiveOnClosedStream(stream) }
     return try receiveRequest(stream, section, endStream: endStream)
   }
 
   private mutating func receiveRequest(
-    _ stream: UInt32, _ section: HPACKDecoder.Section, endStream: Bool
+    _ stream: UInt32, _ section: HPACKDecoder.HeaderSection, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     lastPeerStream = stream
     guard lastAcceptedStream == nil, streams.count < limits.concurrentStreamsMax else {
-      return try streamError(stream, .refusedStream)
+      return try resetStreamWithError(stream, .refusedStream)
     }
     guard !section.isTooLarge else {
       return rejectOversizedHeaders(stream, endStream: endStream)
@@ -85,21 +85,21 @@ extension HTTP2Connection {
     let validation = validate(request: section)
     let isLengthMismatch = endStream && (validation.contentLength ?? 0) != 0
     guard validation.isWellFormed, !isLengthMismatch else {
-      return try streamError(stream, .protocolError)
+      return try resetStreamWithError(stream, .protocolError)
     }
     let slot = streams.insert(
       stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
     streams[slot].hasReceivedHeaders = true
     streams[slot].contentRemaining = validation.contentLength
-    if endStream { closeRemote(slot) }
+    if endStream { closeRemoteSide(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
 
-  private mutating func validate(request section: HPACKDecoder.Section)
-    -> HeaderRules.ValidationResult
+  private mutating func validate(request section: HPACKDecoder.HeaderSection)
+    -> HeaderValidator.ValidationResult
   {
     if let lastRequest, lastRequest.section == section { return lastRequest.verdict }
-    let validate = HeaderRules.request(section)
+    let validate = HeaderValidator.validateRequest(section)
     lastRequest = (section, validate)
     return validate
   }
@@ -111,39 +111,39 @@ extension HTTP2Connection {
     let slot = streams.insert(
       stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
     streams[slot].hasReceivedHeaders = true
-    if endStream { closeRemote(slot) }
+    if endStream { closeRemoteSide(slot) }
     return .oversizedHeaders(stream: stream, endStream: endStream)
   }
 
   private mutating func receiveResponse(
-    _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
+    _ slot: Int, _ section: HPACKDecoder.HeaderSection, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    let validation = HeaderRules.response(section)
+    let validation = HeaderValidator.validateResponse(section)
     guard validation.isWellFormed, !(validation.isInformational && endStream) else {
-      return try streamError(stream, .protocolError)
+      return try resetStreamWithError(stream, .protocolError)
     }
     if validation.isInformational {
-      try spendControl()
+      try spendControlBudget()
       return nil
     }
     streams[slot].hasReceivedHeaders = true
     // A response to HEAD declares a length but has no body; END_STREAM is then set on these
     // headers.
     streams[slot].contentRemaining = validation.contentLength
-    if endStream { closeRemote(slot) }
+    if endStream { closeRemoteSide(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
 
   private mutating func receiveTrailers(
-    _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
+    _ slot: Int, _ section: HPACKDecoder.HeaderSection, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    guard endStream, HeaderRules.trailers(section), (streams[slot].contentRemaining ?? 0) == 0
+    guard endStream, HeaderValidator.areValidTrailers(section), (streams[slot].contentRemaining ?? 0) == 0
     else {
-      return try streamError(stream, .protocolError)
+      return try resetStreamWithError(stream, .protocolError)
     }
-    closeRemote(slot)
+    closeRemoteSide(slot)
     return .trailers(stream: stream, section.fields)
   }
 
@@ -151,50 +151,50 @@ extension HTTP2Connection {
 
   /// Handles a frame on a closed stream. It is ignored shortly after a local reset, and is an error
   /// otherwise.
-  mutating func receiveOnClosed(
+  mutating func receiveOnClosedStream(
     _ stream: UInt32
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     for position in 0..<recentResets.count where recentResets[position] == stream { return nil }
-    return try streamError(stream, .streamClosed)
+    return try resetStreamWithError(stream, .streamClosed)
   }
 
   /// Resets one stream and leaves the connection open (RFC 9113 §5.4.2).
-  mutating func streamError(
+  mutating func resetStreamWithError(
     _ stream: UInt32, _ code: HTTP2ErrorCode
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    try requireBudget(streamErrorBudget.spend(), .streamErrors)
+    try requireBudget(streamErrorBudget.trySpend(), .streamErrors)
     try checkOutputFlood()
-    let slot = streams.find(stream)
+    let slot = streams.findAndCacheSlot(stream)
     writeReset(stream: stream, code)
     guard let slot else { return nil }
-    remove(slot)
+    removeStream(slot)
     return .reset(stream: stream, code)
   }
 
-  mutating func closeRemote(_ slot: Int) {
+  mutating func closeRemoteSide(_ slot: Int) {
     streams[slot].isRemoteClosed = true
     if streams[slot].isLocalClosed {
-      remove(slot)
+      removeStream(slot)
     } else if role == .client {
       // RFC 9113 §8.1: the response is complete, so the rest of the request is of no use.
       writeReset(stream: streams[slot].id, .noError)
-      remove(slot)
+      removeStream(slot)
     }
   }
 
   /// Closes the local side after END_STREAM was written.
-  mutating func closeLocal(_ slot: Int) {
+  mutating func closeLocalSide(_ slot: Int) {
     streams[slot].isLocalClosed = true
     if streams[slot].isRemoteClosed {
-      remove(slot)
+      removeStream(slot)
       resetBudget.replenish(1)
     } else if role == .server && streams[slot].droppableBytes == 0 {
       writeReset(stream: streams[slot].id, .noError)
-      remove(slot)
+      removeStream(slot)
     }
   }
 
-  mutating func remove(_ slot: Int) {
+  mutating func removeStream(_ slot: Int) {
     if streams[slot].isScheduled {
       streams[slot].isScheduled = false
       markReadyEntryStale()
@@ -210,7 +210,7 @@ extension HTTP2Connection {
   }
 
   /// Sends GOAWAY with the error code and stops processing input (RFC 9113 §5.4.1).
-  mutating func fail(_ error: HTTP2ConnectionError) -> HTTP2Event {
+  mutating func failConnection(_ error: HTTP2ConnectionError) -> HTTP2Event {
     writeGoAway(last: lastPeerStream, error.code, debug: Bytes())
     isFailed = true
     streams.removeAll()
@@ -230,14 +230,14 @@ extension HTTP2Connection {
 
   // MARK: - Flow control
 
-  mutating func creditConnection() {
+  mutating func updateConnectionWindow() {
     guard uncredited >= limits.connectionWindow / 2 else { return }
     writeWindowUpdate(stream: 0, increment: uncredited)
     receiveWindow += uncredited
     uncredited = 0
   }
 
-  mutating func creditStream(_ slot: Int) {
+  mutating func updateStreamWindow(_ slot: Int) {
     guard !streams[slot].withholdsCredit, streams[slot].uncredited >= limits.streamWindow / 2 else {
       return
     }
@@ -252,15 +252,15 @@ extension HTTP2Connection {
   }
 
   /// Stops sending WINDOW_UPDATE for the stream, so the peer can send at most one more window.
-  public mutating func withholdCredit(stream: UInt32) {
-    guard let slot = streams.find(stream) else { return }
+  public mutating func pauseWindowUpdates(stream: UInt32) {
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     streams[slot].withholdsCredit = true
   }
 
   /// Resumes sending WINDOW_UPDATE for the stream, including the withheld credit.
-  public mutating func releaseCredit(stream: UInt32) {
-    guard let slot = streams.find(stream) else { return }
+  public mutating func resumeWindowUpdates(stream: UInt32) {
+    guard let slot = streams.findAndCacheSlot(stream) else { return }
     streams[slot].withholdsCredit = false
-    if !streams[slot].isRemoteClosed { creditStream(slot) }
+    if !streams[slot].isRemoteClosed { updateStreamWindow(slot) }
   }
 }

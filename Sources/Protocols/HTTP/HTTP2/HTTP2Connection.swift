@@ -21,7 +21,7 @@ public struct HTTP2Connection: Sendable {
   var decoder: HPACKDecoder
   /// The last request headers and their validation result. Clients repeat the same headers on each
   /// call.
-  var lastRequest: (section: HPACKDecoder.Section, verdict: HeaderRules.ValidationResult)?
+  var lastRequest: (section: HPACKDecoder.HeaderSection, verdict: HeaderValidator.ValidationResult)?
   /// An incomplete preface, frame header or frame.
   var partial = ByteBuffer()
   var prefaceRemaining: Int
@@ -128,22 +128,22 @@ public struct HTTP2Connection: Sendable {
 
   /// Returns the number of queued body bytes of a stream, or 0 if it is closed.
   public func pendingBytes(stream: UInt32) -> Int {
-    streams.peek(stream).map { streams[$0].queuedBytes } ?? 0
+    streams.findSlot(stream).map { streams[$0].queuedBytes } ?? 0
   }
 
   /// Whether the stream exceeded `congestedBytes` and is waiting for `.writable`.
   public func isCongested(stream: UInt32) -> Bool {
-    streams.peek(stream).map { streams[$0].isCongested } ?? false
+    streams.findSlot(stream).map { streams[$0].isCongested } ?? false
   }
 
   /// Whether the stream's headers were sent, or the stream is closed.
   public func hasSentHeaders(stream: UInt32) -> Bool {
-    streams.peek(stream).map { streams[$0].hasSentHeaders } ?? true
+    streams.findSlot(stream).map { streams[$0].hasSentHeaders } ?? true
   }
 
   /// Whether the local side of the stream was ended, or the stream is closed.
   public func isEnded(stream: UInt32) -> Bool {
-    streams.peek(stream).map { streams[$0].isEnded } ?? true
+    streams.findSlot(stream).map { streams[$0].isEnded } ?? true
   }
 
   /// The number of streams that are not closed in both directions.
@@ -155,9 +155,9 @@ public struct HTTP2Connection: Sendable {
   }
 
   /// Refills the abuse budgets. Call once per second.
-  public mutating func replenish() {
-    resetBudget.refill()
-    controlBudget.refill()
-    streamErrorBudget.refill()
+  public mutating func replenishAbuseBudgets() {
+    resetBudget.refillCompletely()
+    controlBudget.refillCompletely()
+    streamErrorBudget.refillCompletely()
   }
 }

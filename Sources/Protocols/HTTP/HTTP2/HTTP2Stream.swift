@@ -63,15 +63,15 @@ struct HTTP2StreamTable: Sendable {
     _modify { yield &slots[slot] }
   }
 
-  func peek(_ id: UInt32) -> Int? {
+  func findSlot(_ id: UInt32) -> Int? {
     if lastFoundSlot < slots.count && slots[lastFoundSlot].id == id && id != 0 {
       return lastFoundSlot
     }
     return slotOfID[id]
   }
 
-  mutating func find(_ id: UInt32) -> Int? {
-    guard let slot = peek(id) else { return nil }
+  mutating func findAndCacheSlot(_ id: UInt32) -> Int? {
+    guard let slot = findSlot(id) else { return nil }
     lastFoundSlot = slot
     return slot
   }

@@ -1,7 +1,7 @@
 import Base
 
 /// Validates the header sections of HTTP/2 messages (RFC 9113 §8.2.2, §8.3).
-enum HeaderRules {
+enum HeaderValidator {
   struct ValidationResult: Equatable {
     var isWellFormed: Bool
     var contentLength: UInt64?
@@ -11,10 +11,10 @@ enum HeaderRules {
     static let malformed = ValidationResult(isWellFormed: false)
   }
 
-  static func request(_ section: HPACKDecoder.Section) -> ValidationResult {
+  static func validateRequest(_ section: HPACKDecoder.HeaderSection) -> ValidationResult {
     guard section.isValid else { return .malformed }
     var pseudo = PseudoFields()
-    guard let length = scan(section.fields, &pseudo) else { return .malformed }
+    guard let length = validateFields(section.fields, &pseudo) else { return .malformed }
     guard pseudo.status == nil, let method = pseudo.method else { return .malformed }
     if section.fields[method].value == connect {
       guard pseudo.authority != nil, pseudo.scheme == nil, pseudo.path == nil else {
@@ -28,19 +28,19 @@ enum HeaderRules {
     return ValidationResult(isWellFormed: true, contentLength: length.value)
   }
 
-  static func response(_ section: HPACKDecoder.Section) -> ValidationResult {
+  static func validateResponse(_ section: HPACKDecoder.HeaderSection) -> ValidationResult {
     guard section.isValid else { return .malformed }
     var pseudo = PseudoFields()
-    guard let length = scan(section.fields, &pseudo) else { return .malformed }
+    guard let length = validateFields(section.fields, &pseudo) else { return .malformed }
     guard pseudo.method == nil, pseudo.scheme == nil, pseudo.path == nil, pseudo.authority == nil,
       let status = pseudo.status.map({ section.fields[$0].value }), status.count == 3,
-      let code = decimal(status), code >= 100
+      let code = parseDecimal(status), code >= 100
     else { return .malformed }
     return ValidationResult(
       isWellFormed: true, contentLength: length.value, isInformational: code < 200)
   }
 
-  static func trailers(_ section: HPACKDecoder.Section) -> Bool {
+  static func areValidTrailers(_ section: HPACKDecoder.HeaderSection) -> Bool {
     guard section.isValid else { return false }
     for field in section.fields {
       if field.name[0] == UInt8(ascii: ":") || isConnectionSpecific(field) { return false }
@@ -59,16 +59,16 @@ enum HeaderRules {
     /// Records the position of a pseudo-header field. Returns false if it is unknown or repeated.
     mutating func record(_ name: Bytes, at position: Int) -> Bool {
       switch name.count {
-      case 5 where name == FieldName.path: Self.set(&path, position)
-      case 7 where name == FieldName.method: Self.set(&method, position)
-      case 7 where name == FieldName.scheme: Self.set(&scheme, position)
-      case 7 where name == FieldName.status: Self.set(&status, position)
-      case 10 where name == FieldName.authority: Self.set(&authority, position)
+      case 5 where name == FieldName.path: Self.setIfUnset(&path, position)
+      case 7 where name == FieldName.method: Self.setIfUnset(&method, position)
+      case 7 where name == FieldName.scheme: Self.setIfUnset(&scheme, position)
+      case 7 where name == FieldName.status: Self.setIfUnset(&status, position)
+      case 10 where name == FieldName.authority: Self.setIfUnset(&authority, position)
       default: false
       }
     }
 
-    private static func set(_ stored: inout Int?, _ position: Int) -> Bool {
+    private static func setIfUnset(_ stored: inout Int?, _ position: Int) -> Bool {
       guard stored == nil else { return false }
       stored = position
       return true
@@ -81,7 +81,7 @@ enum HeaderRules {
 
   /// Checks that pseudo-header fields come first and are unique, and reads the content length.
   /// Returns nil on a violation.
-  private static func scan(
+  private static func validateFields(
     _ fields: HeaderFields, _ pseudo: inout PseudoFields
   ) -> ContentLength? {
     var length = ContentLength()
@@ -97,7 +97,7 @@ enum HeaderRules {
       hasSeenRegularField = true
       if isConnectionSpecific(field) { return nil }
       if field.name.count == 14 && field.name == FieldName.contentLength {
-        guard let value = decimal(field.value), length.value == nil || length.value == value else {
+        guard let value = parseDecimal(field.value), length.value == nil || length.value == value else {
           return nil
         }
         length.value = value

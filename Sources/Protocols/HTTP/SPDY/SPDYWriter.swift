@@ -16,30 +16,30 @@ public struct SPDYWriter: Sendable {
       // No associated stream, no priority, no credential.
       payload.write([0, 0, 0, 0, 0, 0])
       payload.write(deflater.deflate(HeaderBlock.encode(fields), isLast: false))
-      return Self.control(.synStream, payload.take(), isLast: isLast)
+      return Self.encodeControlFrame(.synStream, payload.take(), isLast: isLast)
     case .accept(let stream):
       payload.write(bigEndian: stream)
       payload.write(deflater.deflate(HeaderBlock.encode(HeaderFields()), isLast: false))
-      return Self.control(.synReply, payload.take())
+      return Self.encodeControlFrame(.synReply, payload.take())
     case .data(let stream, let bytes, let isLast):
-      return Self.frame(firstWord: stream, bytes, isLast: isLast)
+      return Self.encodeFrame(firstWord: stream, bytes, isLast: isLast)
     case .reset(let stream, let status):
       payload.write(bigEndian: stream)
       payload.write(bigEndian: status)
-      return Self.control(.resetStream, payload.take())
+      return Self.encodeControlFrame(.resetStream, payload.take())
     case .ping(let number):
       payload.write(bigEndian: number)
-      return Self.control(.ping, payload.take())
+      return Self.encodeControlFrame(.ping, payload.take())
     }
   }
 
-  private static func control(
+  private static func encodeControlFrame(
     _ type: SPDYFrame.ControlType, _ payload: Bytes, isLast: Bool = false
   ) -> Bytes {
-    frame(firstWord: SPDYFrame.controlMark << 16 | UInt32(type.rawValue), payload, isLast: isLast)
+    encodeFrame(firstWord: SPDYFrame.controlMark << 16 | UInt32(type.rawValue), payload, isLast: isLast)
   }
 
-  private static func frame(firstWord: UInt32, _ payload: Bytes, isLast: Bool) -> Bytes {
+  private static func encodeFrame(firstWord: UInt32, _ payload: Bytes, isLast: Bool) -> Bytes {
     precondition(payload.count <= SPDYFrame.payloadBytesMax, "a length has 24 bits")
     var frame = ByteBuffer(capacity: SPDYFrame.headBytes + payload.count)
     frame.write(bigEndian: firstWord)

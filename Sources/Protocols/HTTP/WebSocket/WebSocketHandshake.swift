@@ -14,7 +14,7 @@ public struct WebSocketHandshake: Sendable {
       let key = fields["sec-websocket-key"], Base64.decode(key.text)?.count == 16
     else { return nil }
     self.key = key
-    subprotocols = fields.list("sec-websocket-protocol")
+    subprotocols = fields.listElements("sec-websocket-protocol")
   }
 
   /// Returns the header fields of the 101 response. Extensions are never accepted.

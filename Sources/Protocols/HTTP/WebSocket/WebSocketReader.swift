@@ -40,7 +40,7 @@ public struct WebSocketReader: Sendable {
 
   /// Consumes bytes from the front of `input` and returns the next complete message, or nil when
   /// all input is consumed. After an error, the connection is unusable.
-  public mutating func next(from input: inout Bytes) throws(WebSocketError) -> WebSocketMessage? {
+  public mutating func nextMessage(from input: inout Bytes) throws(WebSocketError) -> WebSocketMessage? {
     while let frame = try readHeader(from: &input) {
       let part = input.prefix(frame.payloadBytes - payload.count)
       input = input.dropFirst(part.count)
@@ -78,7 +78,7 @@ public struct WebSocketReader: Sendable {
     guard header.count == 2 + lengthBytes + maskBytes else { return nil }
     let digits = lengthBytes == 0 ? [shortLength] : header[2..<2 + lengthBytes]
     let length = Int(clamping: digits.reduce(UInt64(0)) { $0 << 8 | UInt64($1) })
-    let (kind, isFinal) = (try kind(opcode: header[0] & 0x7F), header[0] & 0x80 != 0)
+    let (kind, isFinal) = (try messageKind(opcode: header[0] & 0x7F), header[0] & 0x80 != 0)
     if kind.isControl {
       guard isFinal, lengthBytes == 0 else { throw .badControlFrame }
     } else {
@@ -88,7 +88,7 @@ public struct WebSocketReader: Sendable {
       kind: kind, isFinal: isFinal, payloadBytes: length, mask: header.suffix(maskBytes))
   }
 
-  private func kind(opcode: UInt8) throws(WebSocketError) -> WebSocketMessage.Kind {
+  private func messageKind(opcode: UInt8) throws(WebSocketError) -> WebSocketMessage.Kind {
     if opcode == 0 {
       guard let fragmentedKind else { throw .badFragment }
       return fragmentedKind

@@ -25,12 +25,12 @@ public struct FieldPositions: Sendable {
   ///
   /// Brackets hold an index, or a key that may have dots:
   /// `metadata.labels[app.kubernetes.io/name]`.
-  public func position(of path: String) -> TextPosition { find(path).position }
+  public func position(of path: String) -> TextPosition { findNode(path).position }
 
   /// Returns the position of a field's value and the last line of its content, or nil if the field
   /// does not exist.
-  public func value(of path: String) -> (start: TextPosition, lastLine: Int)? {
-    let found = find(path)
+  public func valueLocation(of path: String) -> (start: TextPosition, lastLine: Int)? {
+    let found = findNode(path)
     guard found.isWhole, nodes.indices.contains(found.node) else { return nil }
     var lastLine = 0
     var pending = [found.node]
@@ -44,7 +44,7 @@ public struct FieldPositions: Sendable {
     return (nodes[found.node].position, lastLine)
   }
 
-  private func find(_ path: String) -> (node: Int, position: TextPosition, isWhole: Bool) {
+  private func findNode(_ path: String) -> (node: Int, position: TextPosition, isWhole: Bool) {
     guard nodes.indices.contains(root) else {
       return (root, TextPosition(line: 1, column: 1), false)
     }
@@ -52,16 +52,16 @@ public struct FieldPositions: Sendable {
     var location = nodes[root].position
     var rest = path[...]
     while !rest.isEmpty {
-      guard let next = step(from: node, &rest) else { return (node, location, false) }
+      guard let next = resolveNextComponent(from: node, &rest) else { return (node, location, false) }
       (node, location) = next
     }
     return (node, location, true)
   }
 
   /// Returns the positions with a list element as the document root.
-  public func element(_ index: Int, of name: String) -> FieldPositions {
+  public func rootedAtElement(_ index: Int, of name: String) -> FieldPositions {
     guard nodes.indices.contains(root),
-      let member = nodes[root].members.last(where: { $0.name.hasBytes(of: name) }),
+      let member = nodes[root].members.last(where: { $0.name.hasSameBytes(of: name) }),
       nodes[member.node].elements.indices.contains(index)
     else { return self }
     var positions = self
@@ -69,7 +69,7 @@ public struct FieldPositions: Sendable {
     return positions
   }
 
-  private func step(
+  private func resolveNextComponent(
     from node: Int, _ rest: inout Substring
   ) -> (node: Int, position: TextPosition)? {
     if rest.first == "[" {

@@ -12,12 +12,12 @@ public enum YAMLEncoding: Sendable {
   case utf32(isBigEndian: Bool)
 
   /// Returns the text in UTF-8. Throws if a line is invalid in its encoding.
-  public static func utf8(_ bytes: Bytes) throws(YAMLError) -> Bytes {
+  public static func convertToUTF8(_ bytes: Bytes) throws(YAMLError) -> Bytes {
     let text = bytes.array
     let isPlain = !text.contains { $0 == 0 || $0 >= 0xFE }
     if isPlain, String(validating: text, as: UTF8.self) != nil { return bytes }
     var decoder = Decoder(text: text)
-    try decoder.run()
+    try decoder.decodeAll()
     return Bytes(decoder.output)
   }
 
@@ -64,7 +64,7 @@ public enum YAMLEncoding: Sendable {
 
     init(text: [UInt8]) { self.text = text }
 
-    mutating func run() throws(YAMLError) {
+    mutating func decodeAll() throws(YAMLError) {
       while offset < text.count {
         if let found = YAMLEncoding(startOf: text[offset...]) { encoding = found }
         try decodeLine()
@@ -78,14 +78,14 @@ public enum YAMLEncoding: Sendable {
       let unit = encoding.unitBytes
       while offset < text.count {
         if unit == 1, text[offset] >= 0xFE, YAMLEncoding(startOf: text[offset...]) != nil { break }
-        guard offset + unit <= text.count else { throw failure(start, "is truncated") }
+        guard offset + unit <= text.count else { throw encodingError(start, "is truncated") }
         let scalar = try decodeScalar(start)
         if scalar == 0x0A { break }
       }
       guard encoding.unitBytes == 1 else { return }
       let added = output[start...]
       guard String(validating: added, as: UTF8.self) == nil else { return }
-      let validBytes = Self.validCount(added)
+      let validBytes = Self.validUTF8PrefixLength(added)
       let byte = added[added.startIndex + validBytes]
       throw YAMLError(reason: .notUTF8(byte), position: position(start, start + validBytes))
     }
@@ -102,13 +102,13 @@ public enum YAMLEncoding: Sendable {
         value = readCodeUnit(2, isBigEndian)
         if (0xD800..<0xDC00).contains(value), offset + 2 <= text.count {
           let low = readCodeUnit(2, isBigEndian)
-          guard (0xDC00..<0xE000).contains(low) else { throw failure(start, "is not valid UTF-16") }
+          guard (0xDC00..<0xE000).contains(low) else { throw encodingError(start, "is not valid UTF-16") }
           value = 0x10000 + (value - 0xD800) << 10 + (low - 0xDC00)
         }
       case .utf32(let isBigEndian): value = readCodeUnit(4, isBigEndian)
       }
       guard let scalar = Unicode.Scalar(value) else {
-        throw failure(start, "is not valid UTF-16 or UTF-32")
+        throw encodingError(start, "is not valid UTF-16 or UTF-32")
       }
       output += Array(UTF8.encode(scalar) ?? UTF8.encodedReplacementCharacter)
       return value
@@ -121,7 +121,7 @@ public enum YAMLEncoding: Sendable {
         .reduce(0) { $0 << 8 | UInt32($1) }
     }
 
-    private func failure(_ start: Int, _ problem: String) -> YAMLError {
+    private func encodingError(_ start: Int, _ problem: String) -> YAMLError {
       YAMLError(reason: .badEncoding(problem), position: position(start, output.count))
     }
 
@@ -131,7 +131,7 @@ public enum YAMLEncoding: Sendable {
     }
 
     /// Returns the length of the valid UTF-8 prefix.
-    private static func validCount(_ bytes: ArraySlice<UInt8>) -> Int {
+    private static func validUTF8PrefixLength(_ bytes: ArraySlice<UInt8>) -> Int {
       var codec = UTF8()
       var rest = bytes.makeIterator()
       var count = 0

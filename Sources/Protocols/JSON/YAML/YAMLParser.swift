@@ -11,11 +11,11 @@ struct YAMLParser {
   private var values = 0
   private var aliasBytes = 0
   private var positions = FieldPositions()
-  private var anchors: [Bytes: Value] = [:]
+  private var anchors: [Bytes: ParsedValue] = [:]
   private var duplicateKeys: [YAMLDocument.DuplicateKey] = []
 
   /// A parsed value, its node index in `positions`, and the number of values that it contains.
-  private struct Value {
+  private struct ParsedValue {
     let json: JSONValue
     let node: Int
     let count: Int
@@ -28,8 +28,8 @@ struct YAMLParser {
         reason: .tooLong(limit: options.bytesMax), position: TextPosition(line: 1, column: 1))
     }
     var scanner = YAMLScanner(
-      text: try YAMLEncoding.utf8(text).array, flowDepthMax: options.depthMax)
-    scanFailure = scanner.scan()
+      text: try YAMLEncoding.convertToUTF8(text).array, flowDepthMax: options.depthMax)
+    scanFailure = scanner.scanAllTokens()
     tokens = scanner.tokens
     for token in scanner.tokens {
       switch token.content {
@@ -65,7 +65,7 @@ struct YAMLParser {
       case .flowMappingStart where documents.last?.value.object != nil:
         // Concatenated JSON objects, as accepted by Go's JSON decoder and kubectl.
         hasMarker = false
-      default: throw expected("the end of the document")
+      default: throw unexpectedTokenError("the end of the document")
       }
       if token.content == .streamEnd { return documents }
     }
@@ -77,9 +77,9 @@ struct YAMLParser {
     duplicateKeys = []
     values = 0
     let location = token.position
-    let value: Value
+    let value: ParsedValue
     switch token.content {
-    case .documentStart, .documentEnd, .streamEnd: value = try scalar(.null, at: location)
+    case .documentStart, .documentEnd, .streamEnd: value = try makeScalar(.null, at: location)
     default: value = try parseNode(.block)
     }
     positions.root = value.node
@@ -97,12 +97,12 @@ struct YAMLParser {
     return true
   }
 
-  private func failure(_ reason: YAMLError.Reason, at location: TextPosition) -> YAMLError {
+  private func makeError(_ reason: YAMLError.Reason, at location: TextPosition) -> YAMLError {
     YAMLError(reason: reason, position: location)
   }
 
-  private func expected(_ what: String) -> YAMLError {
-    failure(.expected(what, found: token.name), at: token.position)
+  private func unexpectedTokenError(_ what: String) -> YAMLError {
+    makeError(.expected(what, found: token.name), at: token.position)
   }
 
   // MARK: - Values
@@ -125,45 +125,45 @@ struct YAMLParser {
     }
   }
 
-  private mutating func count(_ more: Int, at location: TextPosition) throws(YAMLError) {
+  private mutating func countValues(_ more: Int, at location: TextPosition) throws(YAMLError) {
     let (sum, overflow) = values.addingReportingOverflow(more)
     guard !overflow, sum <= options.valuesMax else {
-      throw failure(.tooManyValues(limit: options.valuesMax), at: location)
+      throw makeError(.tooManyValues(limit: options.valuesMax), at: location)
     }
     values = sum
   }
 
   /// Checks the size and the depth of the document with an alias expanded.
-  private mutating func countAlias(of value: Value, at location: TextPosition) throws(YAMLError) {
+  private mutating func countAlias(of value: ParsedValue, at location: TextPosition) throws(YAMLError) {
     let size = JSONSize(of: value.json)
     // Members that a merge has replaced are not in the value, but their positions are copied.
     aliasBytes += max(size.bytes, 2 * value.count)
     guard aliasBytes <= options.aliasBytesMax else {
-      throw failure(.aliasesTooLarge(limit: options.aliasBytesMax), at: location)
+      throw makeError(.aliasesTooLarge(limit: options.aliasBytesMax), at: location)
     }
     guard depth + size.depth <= options.depthMax else {
-      throw failure(.tooDeep(limit: options.depthMax), at: location)
+      throw makeError(.tooDeep(limit: options.depthMax), at: location)
     }
   }
 
-  private mutating func node(at location: TextPosition) -> Int {
+  private mutating func addPositionNode(at location: TextPosition) -> Int {
     positions.nodes.append(FieldPositions.Node(position: location))
     return positions.nodes.count - 1
   }
 
-  private mutating func scalar(
+  private mutating func makeScalar(
     _ json: JSONValue, at location: TextPosition
-  ) throws(YAMLError) -> Value {
-    try count(1, at: location)
-    return Value(json: json, node: node(at: location), count: 1)
+  ) throws(YAMLError) -> ParsedValue {
+    try countValues(1, at: location)
+    return ParsedValue(json: json, node: addPositionNode(at: location), count: 1)
   }
 
-  private mutating func parseNode(_ context: NodeContext) throws(YAMLError) -> Value {
+  private mutating func parseNode(_ context: NodeContext) throws(YAMLError) -> ParsedValue {
     let start = token.position
     if case .alias(let name) = token.content {
-      guard let value = anchors[Bytes(name)] else { throw failure(.unknownAnchor(name), at: start) }
+      guard let value = anchors[Bytes(name)] else { throw makeError(.unknownAnchor(name), at: start) }
       next += 1
-      try count(value.count, at: start)
+      try countValues(value.count, at: start)
       try countAlias(of: value, at: start)
       return value
     }
@@ -183,7 +183,7 @@ struct YAMLParser {
     let hasProperties = anchor != nil || tag != nil
     var value = try parseContent(context, tag.map { YAMLTag($0) }, hasProperties: hasProperties)
     if options.dialect == .compose, let tag, ["!reset", "!override"].contains(tag) {
-      value = Value(json: [tag: value.json], node: value.node, count: value.count)
+      value = ParsedValue(json: [tag: value.json], node: value.node, count: value.count)
     }
     if let anchor { anchors[Bytes(anchor)] = value }
     return value
@@ -191,25 +191,25 @@ struct YAMLParser {
 
   private mutating func parseContent(
     _ context: NodeContext, _ tag: YAMLTag?, hasProperties: Bool
-  ) throws(YAMLError) -> Value {
+  ) throws(YAMLError) -> ParsedValue {
     let start = token.position
     switch token.content {
     case .scalar(let text, let isPlain):
       next += 1
-      let resolved = try YAMLTag.resolve(text, isPlain, tag, at: start)
+      let resolved = try YAMLTag.resolveScalar(text, isPlain, tag, at: start)
       let staysString =
         options.dialect == .compose && tag == nil && !resolved.isNull
         && resolved.text() != text.lowercased()
-      return try scalar(staysString ? .string(text) : resolved, at: start)
+      return try makeScalar(staysString ? .string(text) : resolved, at: start)
     case .flowSequenceStart, .blockSequenceStart, .blockEntry:
       guard context.allows(token.content) else { break }
-      try descend()
+      try enterCollection()
     case .flowMappingStart, .blockMappingStart:
       guard context.allows(token.content) else { break }
-      try descend()
+      try enterCollection()
     default: break
     }
-    let value: Value
+    let value: ParsedValue
     switch token.content {
     case .flowSequenceStart: value = try parseFlowSequence()
     case .flowMappingStart: value = try parseFlowMapping()
@@ -222,40 +222,40 @@ struct YAMLParser {
       next += 1
       value = try parseBlockMapping()
     default:
-      guard hasProperties else { throw expected("a value") }
-      return try scalar(try YAMLTag.resolve("", true, tag, at: start), at: start)
+      guard hasProperties else { throw unexpectedTokenError("a value") }
+      return try makeScalar(try YAMLTag.resolveScalar("", true, tag, at: start), at: start)
     }
     depth -= 1
     return value
   }
 
   /// Enters a collection and checks the depth limit. Tags on collections are ignored.
-  private mutating func descend() throws(YAMLError) {
+  private mutating func enterCollection() throws(YAMLError) {
     guard depth < options.depthMax else {
-      throw failure(.tooDeep(limit: options.depthMax), at: token.position)
+      throw makeError(.tooDeep(limit: options.depthMax), at: token.position)
     }
     depth += 1
   }
 
   // MARK: - Sequences
 
-  private mutating func parseBlockSequence(isIndented: Bool) throws(YAMLError) -> Value {
-    var sequence = SequenceInProgress(node: node(at: token.position))
+  private mutating func parseBlockSequence(isIndented: Bool) throws(YAMLError) -> ParsedValue {
+    var sequence = SequenceInProgress(node: addPositionNode(at: token.position))
     while consume(.blockEntry) {
       switch token.content {
-      case .blockEntry, .blockEnd: try add(scalar(.null, at: token.position), to: &sequence)
+      case .blockEntry, .blockEnd: try add(makeScalar(.null, at: token.position), to: &sequence)
       case .key where !isIndented, .value where !isIndented:
-        try add(scalar(.null, at: token.position), to: &sequence)
+        try add(makeScalar(.null, at: token.position), to: &sequence)
       default: try add(parseNode(.block), to: &sequence)
       }
     }
-    if isIndented, !consume(.blockEnd) { throw expected("'-' or the end of the sequence") }
-    return try finish(sequence)
+    if isIndented, !consume(.blockEnd) { throw unexpectedTokenError("'-' or the end of the sequence") }
+    return try finishSequence(sequence)
   }
 
-  private mutating func parseFlowSequence() throws(YAMLError) -> Value {
+  private mutating func parseFlowSequence() throws(YAMLError) -> ParsedValue {
     let start = token.position
-    var sequence = SequenceInProgress(node: node(at: start))
+    var sequence = SequenceInProgress(node: addPositionNode(at: start))
     next += 1
     while !consume(.flowSequenceEnd) {
       if token.content == .key {
@@ -266,16 +266,16 @@ struct YAMLParser {
       }
       if consume(.flowSequenceEnd) { break }
       guard consume(.flowEntry) else {
-        throw expected("',' or ']' to close the '[' on line \(start.line)")
+        throw unexpectedTokenError("',' or ']' to close the '[' on line \(start.line)")
       }
     }
-    return try finish(sequence)
+    return try finishSequence(sequence)
   }
 
-  private mutating func parseFlowPair() throws(YAMLError) -> Value {
-    var mapping = MappingInProgress(node: node(at: token.position))
+  private mutating func parseFlowPair() throws(YAMLError) -> ParsedValue {
+    var mapping = MappingInProgress(node: addPositionNode(at: token.position))
     try parseFlowMember(of: &mapping)
-    return try finish(mapping)
+    return try finishMapping(mapping)
   }
 
   private struct SequenceInProgress {
@@ -284,15 +284,15 @@ struct YAMLParser {
     var count = 1
   }
 
-  private mutating func add(_ value: Value, to sequence: inout SequenceInProgress) {
+  private mutating func add(_ value: ParsedValue, to sequence: inout SequenceInProgress) {
     sequence.elements.append(value.json)
     sequence.count += value.count
     positions.nodes[sequence.node].elements.append(value.node)
   }
 
-  private mutating func finish(_ sequence: SequenceInProgress) throws(YAMLError) -> Value {
-    try count(1, at: positions.nodes[sequence.node].position)
-    return Value(json: .array(sequence.elements), node: sequence.node, count: sequence.count)
+  private mutating func finishSequence(_ sequence: SequenceInProgress) throws(YAMLError) -> ParsedValue {
+    try countValues(1, at: positions.nodes[sequence.node].position)
+    return ParsedValue(json: .array(sequence.elements), node: sequence.node, count: sequence.count)
   }
 
   // MARK: - Mappings
@@ -305,43 +305,43 @@ struct YAMLParser {
     var count = 1
   }
 
-  private mutating func parseBlockMapping() throws(YAMLError) -> Value {
-    var mapping = MappingInProgress(node: node(at: token.position))
+  private mutating func parseBlockMapping() throws(YAMLError) -> ParsedValue {
+    var mapping = MappingInProgress(node: addPositionNode(at: token.position))
     while consume(.key) {
       let location = token.position
       let keyToken = token.content
       let key =
         switch token.content {
-        case .key, .value, .blockEnd: try scalar(.null, at: location)
+        case .key, .value, .blockEnd: try makeScalar(.null, at: location)
         default: try parseNode(.blockMapping)
         }
-      let value: Value
+      let value: ParsedValue
       if consume(.value) {
         switch token.content {
-        case .key, .value, .blockEnd: value = try scalar(.null, at: location)
+        case .key, .value, .blockEnd: value = try makeScalar(.null, at: location)
         default: value = try parseNode(.blockMapping)
         }
       } else {
-        value = try scalar(.null, at: location)
+        value = try makeScalar(.null, at: location)
       }
-      try add(key, keyToken: keyToken, at: location, value, to: &mapping)
+      try addMember(key, keyToken: keyToken, at: location, value, to: &mapping)
     }
-    guard consume(.blockEnd) else { throw expected("a key or the end of the mapping") }
-    return try finish(mapping)
+    guard consume(.blockEnd) else { throw unexpectedTokenError("a key or the end of the mapping") }
+    return try finishMapping(mapping)
   }
 
-  private mutating func parseFlowMapping() throws(YAMLError) -> Value {
+  private mutating func parseFlowMapping() throws(YAMLError) -> ParsedValue {
     let start = token.position
-    var mapping = MappingInProgress(node: node(at: start))
+    var mapping = MappingInProgress(node: addPositionNode(at: start))
     next += 1
     while !consume(.flowMappingEnd) {
       try parseFlowMember(of: &mapping)
       if consume(.flowMappingEnd) { break }
       guard consume(.flowEntry) else {
-        throw expected("',' or '}' to close the '{' on line \(start.line)")
+        throw unexpectedTokenError("',' or '}' to close the '{' on line \(start.line)")
       }
     }
-    return try finish(mapping)
+    return try finishMapping(mapping)
   }
 
   private mutating func parseFlowMember(of mapping: inout MappingInProgress) throws(YAMLError) {
@@ -349,10 +349,10 @@ struct YAMLParser {
     let location = token.position
     let isAbsent = isFlowEnd || token.content == .value
     let keyToken = token.content
-    let key = hasMarker && isAbsent ? try scalar(.null, at: location) : try parseNode(.flow)
+    let key = hasMarker && isAbsent ? try makeScalar(.null, at: location) : try parseNode(.flow)
     let hasValue = consume(.value) && !isFlowEnd
-    let value = hasValue ? try parseNode(.flow) : try scalar(.null, at: location)
-    try add(key, keyToken: keyToken, at: location, value, to: &mapping)
+    let value = hasValue ? try parseNode(.flow) : try makeScalar(.null, at: location)
+    try addMember(key, keyToken: keyToken, at: location, value, to: &mapping)
   }
 
   private var isFlowEnd: Bool {
@@ -362,17 +362,17 @@ struct YAMLParser {
     }
   }
 
-  private mutating func add(
-    _ key: Value, keyToken: YAMLToken.Content, at location: TextPosition, _ value: Value,
+  private mutating func addMember(
+    _ key: ParsedValue, keyToken: YAMLToken.Content, at location: TextPosition, _ value: ParsedValue,
     to mapping: inout MappingInProgress
   ) throws(YAMLError) {
     mapping.count += value.count
     // YAML 1.1's merge key. When quoted, it is an ordinary key.
     if keyToken == .scalar("<<", isPlain: true) {
-      return try merge(value, at: location, into: &mapping)
+      return try applyMergeKey(value, at: location, into: &mapping)
     }
     guard let name = YAMLTag.keyText(key.json, token: keyToken) else {
-      throw failure(.nonScalarKey, at: location)
+      throw makeError(.nonScalarKey, at: location)
     }
     let isReplaced = mapping.merged.remove(Bytes(name)) != nil
     if !isReplaced, mapping.object[name] != nil {
@@ -386,10 +386,10 @@ struct YAMLParser {
   private static let duplicatesMax = 100
 
   private mutating func recordDuplicate(
-    _ name: String, _ key: JSONValue, at location: TextPosition, _ value: Value, in node: Int
+    _ name: String, _ key: JSONValue, at location: TextPosition, _ value: ParsedValue, in node: Int
   ) {
     guard duplicateKeys.count < Self.duplicatesMax else { return }
-    let first = positions.nodes[node].members.first { $0.name.hasBytes(of: name) }
+    let first = positions.nodes[node].members.first { $0.name.hasSameBytes(of: name) }
     duplicateKeys.append(
       YAMLDocument.DuplicateKey(
         name: name, key: key, position: location,
@@ -399,8 +399,8 @@ struct YAMLParser {
   /// Applies `<<: *a` or `<<: [*a, *b]` at the position of the key, as kubectl does. Merged members
   /// override earlier members and are overridden by later ones. In a sequence, the first mapping
   /// takes precedence.
-  private mutating func merge(
-    _ value: Value, at location: TextPosition, into mapping: inout MappingInProgress
+  private mutating func applyMergeKey(
+    _ value: ParsedValue, at location: TextPosition, into mapping: inout MappingInProgress
   ) throws(YAMLError) {
     var sources: [(json: JSONValue, node: Int)] = [(value.json, value.node)]
     if case .array(let elements) = value.json {
@@ -410,7 +410,7 @@ struct YAMLParser {
       options.dialect == .compose ? mapping.object.members.map { Bytes($0.name) } : []
     let ownKeys = Set(existingKeys).subtracting(mapping.merged)
     for source in sources {
-      guard case .object(let object) = source.json else { throw failure(.badMerge, at: location) }
+      guard case .object(let object) = source.json else { throw makeError(.badMerge, at: location) }
       for member in object.members where !ownKeys.contains(Bytes(member.name)) {
         mapping.object[member.name] = member.value
         mapping.merged.insert(Bytes(member.name))
@@ -421,8 +421,8 @@ struct YAMLParser {
     }
   }
 
-  private mutating func finish(_ mapping: MappingInProgress) throws(YAMLError) -> Value {
-    try count(1, at: positions.nodes[mapping.node].position)
-    return Value(json: .object(mapping.object), node: mapping.node, count: mapping.count)
+  private mutating func finishMapping(_ mapping: MappingInProgress) throws(YAMLError) -> ParsedValue {
+    try countValues(1, at: positions.nodes[mapping.node].position)
+    return ParsedValue(json: .object(mapping.object), node: mapping.node, count: mapping.count)
   }
 }

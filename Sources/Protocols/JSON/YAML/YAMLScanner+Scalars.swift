@@ -4,15 +4,15 @@ extension YAMLScanner {
   // MARK: - Plain
 
   /// Scans a plain (unquoted) scalar (YAML 1.2.2 section 7.3.3).
-  mutating func scanPlain() throws(YAMLError) {
+  mutating func scanPlainScalar() throws(YAMLError) {
     try savePossibleKey()
     let location = position
     var content: [UInt8] = []
     var gap: [UInt8] = []
-    while !isDocumentEnd, byte() != UInt8(ascii: "#") || content.isEmpty {
+    while !isDocumentEnd, peekByte() != UInt8(ascii: "#") || content.isEmpty {
       let start = offset
-      while !isWhitespaceOrEnd(), !endsPlain(), !isFileStart {
-        try checkControl()
+      while !isWhitespaceOrEnd(), !isAtPlainScalarEnd(), !isFileStart {
+        try rejectControlCharacter()
         advance()
       }
       guard offset > start else { break }
@@ -27,11 +27,11 @@ extension YAMLScanner {
 
   /// Whether the current byte ends a plain scalar: a key's `:`, or a flow indicator inside a flow
   /// collection.
-  private func endsPlain() -> Bool {
-    if byte() == UInt8(ascii: ":") {
-      return isWhitespaceOrEnd(1) || flowDepth > 0 && isFlowIndicator(byte(1))
+  private func isAtPlainScalarEnd() -> Bool {
+    if peekByte() == UInt8(ascii: ":") {
+      return isWhitespaceOrEnd(1) || flowDepth > 0 && isFlowIndicator(peekByte(1))
     }
-    return flowDepth > 0 && isFlowIndicator(byte())
+    return flowDepth > 0 && isFlowIndicator(peekByte())
   }
 
   /// Consumes white space within a scalar and returns it folded: the first line break becomes a
@@ -39,30 +39,30 @@ extension YAMLScanner {
   private mutating func scanWhitespace() throws(YAMLError) -> [UInt8] {
     var blanks: [UInt8] = []
     var breaks = 0
-    while !isAtEnd, isBlank() || isBreak() {
-      if isBreak() {
+    while !isAtEnd, isBlank() || isLineBreak() {
+      if isLineBreak() {
         breaks += 1
         blanks = []
         advanceLine()
         if flowDepth == 0 { isKeyAllowed = true }
       } else {
-        if breaks > 0, byte() == 0x09, column <= indent, flowDepth == 0, !isBlankLine() {
-          throw failure(.tabIndentation)
+        if breaks > 0, peekByte() == 0x09, column <= indent, flowDepth == 0, !isBlankLine() {
+          throw makeError(.tabIndentation)
         }
-        blanks.append(byte())
+        blanks.append(peekByte())
         advance()
       }
     }
-    return fold(breaks, or: blanks)
+    return foldLineBreaks(breaks, or: blanks)
   }
 
   private func isBlankLine() -> Bool {
     var ahead = 0
     while isBlank(ahead) { ahead += 1 }
-    return isEnd(ahead) || isBreak(ahead)
+    return isEnd(ahead) || isLineBreak(ahead)
   }
 
-  private func fold(_ breaks: Int, or blanks: [UInt8]) -> [UInt8] {
+  private func foldLineBreaks(_ breaks: Int, or blanks: [UInt8]) -> [UInt8] {
     switch breaks {
     case 0: blanks
     case 1: [0x20]
@@ -70,35 +70,35 @@ extension YAMLScanner {
     }
   }
 
-  private func checkControl() throws(YAMLError) {
-    if byte() < 0x20 || byte() == 0x7F { throw failure(.controlCharacter(byte())) }
+  private func rejectControlCharacter() throws(YAMLError) {
+    if peekByte() < 0x20 || peekByte() == 0x7F { throw makeError(.controlCharacter(peekByte())) }
   }
 
   // MARK: - Quoted
 
   /// Scans a single- or double-quoted scalar (sections 7.3.1 and 7.3.2).
-  mutating func scanQuoted() throws(YAMLError) {
+  mutating func scanQuotedScalar() throws(YAMLError) {
     try savePossibleKey()
     isKeyAllowed = false
     let location = position
-    let quote = byte()
+    let quote = peekByte()
     var content: [UInt8] = []
     advance()
     while true {
       if isAtEnd || isDocumentMark {
-        throw failure(.unterminated("a quoted string", from: location))
+        throw makeError(.unterminated("a quoted string", from: location))
       }
-      if isBlank() || isBreak() {
+      if isBlank() || isLineBreak() {
         try scanQuotedWhitespace(of: quote, into: &content)
-      } else if byte() == quote {
-        guard quote == UInt8(ascii: "'"), byte(1) == quote else { break }
+      } else if peekByte() == quote {
+        guard quote == UInt8(ascii: "'"), peekByte(1) == quote else { break }
         content.append(quote)
         advance(2)
-      } else if byte() == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") {
+      } else if peekByte() == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") {
         try scanEscape(into: &content)
       } else {
-        try checkControl()
-        content.append(byte())
+        try rejectControlCharacter()
+        content.append(peekByte())
         advance()
       }
     }
@@ -111,42 +111,42 @@ extension YAMLScanner {
   ) throws(YAMLError) {
     var blanks: [UInt8] = []
     var breaks = 0
-    while !isAtEnd, isBlank() || isBreak(), !isDocumentMark {
-      if isBreak() {
+    while !isAtEnd, isBlank() || isLineBreak(), !isDocumentMark {
+      if isLineBreak() {
         breaks += 1
         blanks = []
         advanceLine()
       } else {
-        if breaks == 0 { blanks.append(byte()) }
+        if breaks == 0 { blanks.append(peekByte()) }
         advance()
       }
     }
-    content += fold(breaks, or: blanks)
+    content += foldLineBreaks(breaks, or: blanks)
   }
 
   private mutating func scanEscape(into content: inout [UInt8]) throws(YAMLError) {
-    if isBreak(1) {
+    if isLineBreak(1) {
       // An escaped line break: skip it and the following indentation.
       advance()
       advanceLine()
       while isBlank() { advance() }
       return
     }
-    let letter = byte(1)
-    if let digits = Self.escapeDigits(letter) {
+    let letter = peekByte(1)
+    if let digits = Self.hexEscapeDigitCount(letter) {
       let scalar = try scanHexEscape(digits)
       content += Array(String(Character(scalar)).utf8)
       return
     }
     guard !isEnd(1), let replacement = Self.escapes[letter] else {
-      guard letter > 0x20, letter < 0x7F else { throw failure(.badEscape) }
-      throw failure(.unknownEscape(letter))
+      guard letter > 0x20, letter < 0x7F else { throw makeError(.badEscape) }
+      throw makeError(.unknownEscape(letter))
     }
     content += replacement
     advance(2)
   }
 
-  private static func escapeDigits(_ letter: UInt8) -> Int? {
+  private static func hexEscapeDigitCount(_ letter: UInt8) -> Int? {
     switch letter {
     case UInt8(ascii: "x"): 2
     case UInt8(ascii: "u"): 4
@@ -168,28 +168,28 @@ extension YAMLScanner {
   /// Scans a `\x`, `\u` or `\U` escape. Two `\u` escapes may form a surrogate pair, as in JSON.
   private mutating func scanHexEscape(_ digits: Int) throws(YAMLError) -> Unicode.Scalar {
     let location = position
-    let first = try hexadecimal(digits, at: 2, location)
+    let first = try parseHexDigits(digits, at: 2, location)
     advance(2 + digits)
     if let scalar = Unicode.Scalar(first) { return scalar }
-    guard digits == 4, (0xD800..<0xDC00).contains(first), byte() == UInt8(ascii: "\\"),
-      byte(1) == UInt8(ascii: "u")
-    else { throw failure(.badEscape, at: location) }
-    let second = try hexadecimal(4, at: 2, location)
+    guard digits == 4, (0xD800..<0xDC00).contains(first), peekByte() == UInt8(ascii: "\\"),
+      peekByte(1) == UInt8(ascii: "u")
+    else { throw makeError(.badEscape, at: location) }
+    let second = try parseHexDigits(4, at: 2, location)
     guard (0xDC00...0xDFFF).contains(second),
       let scalar = Unicode.Scalar(0x10000 + (first - 0xD800) << 10 + (second - 0xDC00))
-    else { throw failure(.badEscape, at: location) }
+    else { throw makeError(.badEscape, at: location) }
     advance(6)
     return scalar
   }
 
-  private func hexadecimal(
+  private func parseHexDigits(
     _ digits: Int, at ahead: Int, _ location: TextPosition
   ) throws(YAMLError) -> UInt32 {
     var value: UInt32 = 0
     for index in 0..<digits {
-      let digit = Character(Unicode.Scalar(byte(ahead + index)))
+      let digit = Character(Unicode.Scalar(peekByte(ahead + index)))
       guard digit.isASCII, let nibble = digit.hexDigitValue else {
-        throw failure(.badEscape, at: location)
+        throw makeError(.badEscape, at: location)
       }
       value = value << 4 | UInt32(nibble)
     }
@@ -230,8 +230,8 @@ extension YAMLScanner {
       let start = offset
       // A concatenated file starts in column 0, or after text without a final line break. A
       // byte-order mark at the start of an indented line is content.
-      while !isAtEnd, !isBreak(), offset == start || !isFileStart {
-        if byte() != 0x09 { try checkControl() }
+      while !isAtEnd, !isLineBreak(), offset == start || !isFileStart {
+        if peekByte() != 0x09 { try rejectControlCharacter() }
         advance()
       }
       content += text[start..<offset]
@@ -256,20 +256,20 @@ extension YAMLScanner {
   private mutating func scanBlockHeader() throws(YAMLError) -> (Chomping, Int?) {
     var chomping: Chomping?
     var indentation: Int?
-    while !isWhitespaceOrEnd(), byte() != UInt8(ascii: "#") {
-      switch byte() {
+    while !isWhitespaceOrEnd(), peekByte() != UInt8(ascii: "#") {
+      switch peekByte() {
       case UInt8(ascii: "+") where chomping == nil: chomping = .keep
       case UInt8(ascii: "-") where chomping == nil: chomping = .strip
       case UInt8(ascii: "1")...UInt8(ascii: "9") where indentation == nil:
-        indentation = Int(byte() - UInt8(ascii: "0"))
-      default: throw failure(.expected("+, - or 1 to 9 after | or >", found: "another character"))
+        indentation = Int(peekByte() - UInt8(ascii: "0"))
+      default: throw makeError(.expected("+, - or 1 to 9 after | or >", found: "another character"))
       }
       advance()
     }
     while isBlank() { advance() }
-    if byte() == UInt8(ascii: "#") { skipComment() }
-    guard isAtEnd || isBreak() else {
-      throw failure(.expected("a line break after | or >", found: "more text"))
+    if peekByte() == UInt8(ascii: "#") { skipComment() }
+    guard isAtEnd || isLineBreak() else {
+      throw makeError(.expected("a line break after | or >", found: "more text"))
     }
     if !isAtEnd { advanceLine() }
     return (chomping ?? .clip, indentation)
@@ -279,10 +279,10 @@ extension YAMLScanner {
   private mutating func findIndentation(_ breaks: inout [UInt8]) throws(YAMLError) -> Int {
     var deepest = 0
     while true {
-      while byte() == 0x20 { advance() }
+      while peekByte() == 0x20 { advance() }
       deepest = max(deepest, column)
-      if byte() == 0x09, column <= indent, !isBlankLine() { throw failure(.tabIndentation) }
-      guard !isAtEnd, isBreak() else { return max(deepest, indent + 1, 1) }
+      if peekByte() == 0x09, column <= indent, !isBlankLine() { throw makeError(.tabIndentation) }
+      guard !isAtEnd, isLineBreak() else { return max(deepest, indent + 1, 1) }
       advanceLine()
       breaks.append(0x0A)
     }
@@ -292,11 +292,11 @@ extension YAMLScanner {
     _ indentation: Int, _ breaks: inout [UInt8]
   ) throws(YAMLError) {
     while true {
-      while column < indentation, byte() == 0x20 { advance() }
-      if column < indentation, byte() == 0x09, !isBlankLine(), column > indent {
-        throw failure(.tabIndentation)
+      while column < indentation, peekByte() == 0x20 { advance() }
+      if column < indentation, peekByte() == 0x09, !isBlankLine(), column > indent {
+        throw makeError(.tabIndentation)
       }
-      guard !isAtEnd, isBreak() else { return }
+      guard !isAtEnd, isLineBreak() else { return }
       advanceLine()
       breaks.append(0x0A)
     }

@@ -45,7 +45,7 @@ struct YAMLScanner {
 
   /// Scans until the end or the first error, and returns the error. The last token is always
   /// `streamEnd`.
-  mutating func scan() -> YAMLError? {
+  mutating func scanAllTokens() -> YAMLError? {
     do throws(YAMLError) {
       repeat { try scanToken() } while tokens.last?.content != .streamEnd
       return nil
@@ -55,52 +55,52 @@ struct YAMLScanner {
     }
   }
 
-  func failure(_ reason: YAMLError.Reason, at location: TextPosition? = nil) -> YAMLError {
+  func makeError(_ reason: YAMLError.Reason, at location: TextPosition? = nil) -> YAMLError {
     YAMLError(reason: reason, position: location ?? position)
   }
 
   // MARK: - Bytes
 
   /// Returns the byte `ahead` positions after the current one, or 0 past the end.
-  func byte(_ ahead: Int = 0) -> UInt8 {
+  func peekByte(_ ahead: Int = 0) -> UInt8 {
     offset + ahead < text.count ? text[offset + ahead] : 0
   }
 
   var isAtEnd: Bool { offset >= text.count }
   func isEnd(_ ahead: Int) -> Bool { offset + ahead >= text.count }
 
-  func isBlank(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x20 || byte(ahead) == 0x09 }
-  func isBreak(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x0A || byte(ahead) == 0x0D }
+  func isBlank(_ ahead: Int = 0) -> Bool { peekByte(ahead) == 0x20 || peekByte(ahead) == 0x09 }
+  func isLineBreak(_ ahead: Int = 0) -> Bool { peekByte(ahead) == 0x0A || peekByte(ahead) == 0x0D }
 
   func isWhitespaceOrEnd(_ ahead: Int = 0) -> Bool {
-    isEnd(ahead) || isBlank(ahead) || isBreak(ahead)
+    isEnd(ahead) || isBlank(ahead) || isLineBreak(ahead)
   }
 
   /// Whether a byte-order mark is next, which starts another concatenated file.
-  var isFileStart: Bool { byte() == 0xEF && byte(1) == 0xBB && byte(2) == 0xBF }
+  var isFileStart: Bool { peekByte() == 0xEF && peekByte(1) == 0xBB && peekByte(2) == 0xBF }
 
   /// Whether a document marker or a new file is next. Either one ends a plain scalar.
   var isDocumentEnd: Bool { isDocumentMark || isFileStart }
 
   /// Whether `---` or `...` is next, at the start of a line.
   var isDocumentMark: Bool {
-    guard column == 0, byte() == UInt8(ascii: "-") || byte() == UInt8(ascii: ".") else {
+    guard column == 0, peekByte() == UInt8(ascii: "-") || peekByte() == UInt8(ascii: ".") else {
       return false
     }
-    return byte(1) == byte() && byte(2) == byte() && isWhitespaceOrEnd(3)
+    return peekByte(1) == peekByte() && peekByte(2) == peekByte() && isWhitespaceOrEnd(3)
   }
 
   /// Advances by `count` bytes, which must not include a line break.
   mutating func advance(_ count: Int = 1) {
     for _ in 0..<count {
-      if byte() & 0xC0 != 0x80 { column += 1 }
+      if peekByte() & 0xC0 != 0x80 { column += 1 }
       offset += 1
     }
   }
 
   /// Advances past a line break of one or two bytes.
   mutating func advanceLine() {
-    offset += byte() == 0x0D && byte(1) == 0x0A ? 2 : 1
+    offset += peekByte() == 0x0D && peekByte(1) == 0x0A ? 2 : 1
     line += 1
     column = 0
   }
@@ -117,15 +117,15 @@ struct YAMLScanner {
     if flowDepth == 0 { closeBlocks(to: column) }
     if isAtEnd { return try scanEnd() }
     if isFileStart { return try scanFileStart() }
-    if column == 0, byte() == UInt8(ascii: "%") { return try scanDirective() }
+    if column == 0, peekByte() == UInt8(ascii: "%") { return try scanDirective() }
     if isDocumentMark { return try scanDocumentMark() }
-    let isBlockEntry = byte() == UInt8(ascii: "-") && isWhitespaceOrEnd(1)
+    let isBlockEntry = peekByte() == UInt8(ascii: "-") && isWhitespaceOrEnd(1)
     if isBlockEntry { return try scanBlockEntry() }
-    switch byte() {
-    case UInt8(ascii: "["): try openFlow(.flowSequenceStart)
-    case UInt8(ascii: "{"): try openFlow(.flowMappingStart)
-    case UInt8(ascii: "]"): try closeFlow(.flowSequenceEnd)
-    case UInt8(ascii: "}"): try closeFlow(.flowMappingEnd)
+    switch peekByte() {
+    case UInt8(ascii: "["): try openFlowCollection(.flowSequenceStart)
+    case UInt8(ascii: "{"): try openFlowCollection(.flowMappingStart)
+    case UInt8(ascii: "]"): try closeFlowCollection(.flowSequenceEnd)
+    case UInt8(ascii: "}"): try closeFlowCollection(.flowMappingEnd)
     case UInt8(ascii: ","): try scanFlowEntry()
     case UInt8(ascii: "?") where isWhitespaceOrEnd(1): try scanExplicitKey()
     case UInt8(ascii: ":") where isWhitespaceOrEnd(1) || flowDepth > 0: try scanValue()
@@ -133,34 +133,34 @@ struct YAMLScanner {
     case UInt8(ascii: "!"): try scanTag()
     case UInt8(ascii: "|") where flowDepth == 0: try scanBlockScalar(isFolded: false)
     case UInt8(ascii: ">") where flowDepth == 0: try scanBlockScalar(isFolded: true)
-    case UInt8(ascii: "'"), UInt8(ascii: "\""): try scanQuoted()
-    case 0x09: throw failure(.tabIndentation)
-    case 0..<0x20, 0x7F: throw failure(.controlCharacter(byte()))
+    case UInt8(ascii: "'"), UInt8(ascii: "\""): try scanQuotedScalar()
+    case 0x09: throw makeError(.tabIndentation)
+    case 0..<0x20, 0x7F: throw makeError(.controlCharacter(peekByte()))
     case UInt8(ascii: "@"), UInt8(ascii: "`"), UInt8(ascii: "%"), UInt8(ascii: "|"),
       UInt8(ascii: ">"):
-      throw failure(.invalidStartCharacter(byte()))
-    default: try scanPlain()
+      throw makeError(.invalidStartCharacter(peekByte()))
+    default: try scanPlainScalar()
     }
   }
 
   private mutating func skipToToken() throws(YAMLError) {
     while true {
-      while byte() == 0x20 || byte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) { advance() }
+      while peekByte() == 0x20 || peekByte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) { advance() }
       // Tabs are allowed on a line with only white space and a comment.
-      if byte() == 0x09 {
+      if peekByte() == 0x09 {
         var ahead = 0
         while isBlank(ahead) { ahead += 1 }
-        if isBreak(ahead) || isEnd(ahead) || byte(ahead) == UInt8(ascii: "#") { advance(ahead) }
+        if isLineBreak(ahead) || isEnd(ahead) || peekByte(ahead) == UInt8(ascii: "#") { advance(ahead) }
       }
-      if byte() == UInt8(ascii: "#") { skipComment() }
-      guard !isAtEnd, isBreak() else { return }
+      if peekByte() == UInt8(ascii: "#") { skipComment() }
+      guard !isAtEnd, isLineBreak() else { return }
       advanceLine()
       if flowDepth == 0 { isKeyAllowed = true }
     }
   }
 
   mutating func skipComment() {
-    while !isAtEnd, !isBreak(), !isFileStart { advance() }
+    while !isAtEnd, !isLineBreak(), !isFileStart { advance() }
   }
 
   // MARK: - Keys
@@ -177,7 +177,7 @@ struct YAMLScanner {
   /// Discards the possible key of the current collection. Throws if a key was required.
   mutating func removePossibleKey() throws(YAMLError) {
     if let key = possibleKeys[flowDepth], key.isRequired {
-      throw failure(.expected("':' after the key", found: "none"), at: key.position)
+      throw makeError(.expected("':' after the key", found: "none"), at: key.position)
     }
     possibleKeys[flowDepth] = nil
   }
@@ -187,7 +187,7 @@ struct YAMLScanner {
       guard let key = possibleKeys[level] else { continue }
       guard key.position.line < line || offset - key.offset > Self.keyBytesMax else { continue }
       if key.isRequired {
-        throw failure(.expected("':' after the key", found: "none"), at: key.position)
+        throw makeError(.expected("':' after the key", found: "none"), at: key.position)
       }
       possibleKeys[level] = nil
     }
@@ -213,24 +213,24 @@ struct YAMLScanner {
   }
 
   private mutating func scanEnd() throws(YAMLError) {
-    if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
+    if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
     closeBlocks(to: -1)
     try removePossibleKey()
     append(.streamEnd, at: position)
   }
 
   private mutating func scanDocumentMark() throws(YAMLError) {
-    if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
+    if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
     closeBlocks(to: -1)
     try removePossibleKey()
     isKeyAllowed = false
-    append(byte() == UInt8(ascii: "-") ? .documentStart : .documentEnd, at: position)
+    append(peekByte() == UInt8(ascii: "-") ? .documentStart : .documentEnd, at: position)
     advance(3)
   }
 
   /// Closes the blocks of the previous file, whose last line may lack a line break.
   private mutating func scanFileStart() throws(YAMLError) {
-    if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
+    if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
     closeBlocks(to: -1)
     try removePossibleKey()
     isKeyAllowed = true
@@ -240,7 +240,7 @@ struct YAMLScanner {
   }
 
   private mutating func scanDirective() throws(YAMLError) {
-    if flowDepth > 0 { throw failure(.notAllowedHere("a directive")) }
+    if flowDepth > 0 { throw makeError(.notAllowedHere("a directive")) }
     closeBlocks(to: -1)
     try removePossibleKey()
     isKeyAllowed = false
@@ -250,13 +250,13 @@ struct YAMLScanner {
     let fields = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
       .split(whereSeparator: { $0 == " " || $0 == "\t" })
     guard fields.first == "YAML", fields.count >= 2, fields[1] == "1.1" || fields[1] == "1.2" else {
-      throw failure(.unknownDirective(fields.first.map(String.init) ?? ""), at: location)
+      throw makeError(.unknownDirective(fields.first.map(String.init) ?? ""), at: location)
     }
   }
 
   private mutating func scanBlockEntry() throws(YAMLError) {
-    guard flowDepth == 0 else { throw failure(.invalidStartCharacter(byte())) }
-    guard isKeyAllowed else { throw failure(.notAllowedHere("a sequence entry ('-')")) }
+    guard flowDepth == 0 else { throw makeError(.invalidStartCharacter(peekByte())) }
+    guard isKeyAllowed else { throw makeError(.notAllowedHere("a sequence entry ('-')")) }
     openBlock(to: column, .blockSequenceStart, before: tokens.count, at: position)
     try removePossibleKey()
     append(.blockEntry, at: position)
@@ -265,7 +265,7 @@ struct YAMLScanner {
 
   private mutating func scanExplicitKey() throws(YAMLError) {
     if flowDepth == 0 {
-      guard isKeyAllowed else { throw failure(.notAllowedHere("a mapping key")) }
+      guard isKeyAllowed else { throw makeError(.notAllowedHere("a mapping key")) }
       openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
     }
     try removePossibleKey()
@@ -282,7 +282,7 @@ struct YAMLScanner {
       isKeyAllowed = false
     } else {
       if flowDepth == 0 {
-        guard isKeyAllowed else { throw failure(.notAllowedHere("a second ': ' on the same line")) }
+        guard isKeyAllowed else { throw makeError(.notAllowedHere("a second ': ' on the same line")) }
         openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
       }
       isKeyAllowed = flowDepth == 0
@@ -293,8 +293,8 @@ struct YAMLScanner {
 
   // MARK: - Flow collections
 
-  private mutating func openFlow(_ content: YAMLToken.Content) throws(YAMLError) {
-    guard flowDepth < flowDepthMax else { throw failure(.tooDeep(limit: flowDepthMax)) }
+  private mutating func openFlowCollection(_ content: YAMLToken.Content) throws(YAMLError) {
+    guard flowDepth < flowDepthMax else { throw makeError(.tooDeep(limit: flowDepthMax)) }
     try savePossibleKey()
     flowStarts.append(position)
     possibleKeys.append(nil)
@@ -303,8 +303,8 @@ struct YAMLScanner {
     advance()
   }
 
-  private mutating func closeFlow(_ content: YAMLToken.Content) throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+  private mutating func closeFlowCollection(_ content: YAMLToken.Content) throws(YAMLError) {
+    guard flowDepth > 0 else { throw makeError(.invalidStartCharacter(peekByte())) }
     try removePossibleKey()
     possibleKeys.removeLast()
     flowStarts.removeLast()
@@ -314,7 +314,7 @@ struct YAMLScanner {
   }
 
   private mutating func scanFlowEntry() throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+    guard flowDepth > 0 else { throw makeError(.invalidStartCharacter(peekByte())) }
     try removePossibleKey()
     isKeyAllowed = true
     append(.flowEntry, at: position)
@@ -327,13 +327,13 @@ struct YAMLScanner {
     try savePossibleKey()
     isKeyAllowed = false
     let location = position
-    let isAlias = byte() == UInt8(ascii: "*")
+    let isAlias = peekByte() == UInt8(ascii: "*")
     advance()
     let start = offset
-    while isNameByte(byte()) { advance() }
+    while isAnchorNameByte(peekByte()) { advance() }
     let name = String(decoding: text[start..<offset], as: UTF8.self)
-    guard !name.isEmpty, isWhitespaceOrEnd() || "?:,]}%@`".utf8.contains(byte()) else {
-      throw failure(
+    guard !name.isEmpty, isWhitespaceOrEnd() || "?:,]}%@`".utf8.contains(peekByte()) else {
+      throw makeError(
         .expected("letters, digits, - or _ after \(isAlias ? "*" : "&")", found: "none"))
     }
     append(isAlias ? .alias(name) : .anchor(name), at: location)
@@ -343,17 +343,17 @@ struct YAMLScanner {
     try savePossibleKey()
     isKeyAllowed = false
     let location = position
-    if byte(1) == UInt8(ascii: "<") {
+    if peekByte(1) == UInt8(ascii: "<") {
       let start = offset
-      while !isWhitespaceOrEnd(), byte() != UInt8(ascii: ">") { advance() }
-      if byte() == UInt8(ascii: ">") { advance() }
+      while !isWhitespaceOrEnd(), peekByte() != UInt8(ascii: ">") { advance() }
+      if peekByte() == UInt8(ascii: ">") { advance() }
       return append(.tag(String(decoding: text[start..<offset], as: UTF8.self)), at: location)
     }
     append(.tag(scanWord()), at: location)
   }
 
   /// Whether the byte is allowed in an anchor name, as in YAML 1.1 parsers.
-  private func isNameByte(_ byte: UInt8) -> Bool {
+  private func isAnchorNameByte(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
       UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
@@ -365,7 +365,7 @@ struct YAMLScanner {
   /// Scans up to white space or a flow indicator.
   private mutating func scanWord() -> String {
     let start = offset
-    while !isWhitespaceOrEnd(), !isFlowIndicator(byte()) { advance() }
+    while !isWhitespaceOrEnd(), !isFlowIndicator(peekByte()) { advance() }
     return String(decoding: text[start..<offset], as: UTF8.self)
   }
 

@@ -33,10 +33,10 @@ enum YAMLTag: String {
   }
 
   /// Resolves a scalar by its tag or, if it is plain and untagged, by its content.
-  static func resolve(
+  static func resolveScalar(
     _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at position: TextPosition
   ) throws(YAMLError) -> JSONValue {
-    guard let tag else { return isPlain ? try plain(text, at: position) : .string(text) }
+    guard let tag else { return isPlain ? try resolvePlainScalar(text, at: position) : .string(text) }
     let problem = YAMLError(reason: .invalidForTag(tag.rawValue, value: text), position: position)
     if tag == .binary {
       let digits = text.utf8.filter { $0 != 0x0A && $0 != 0x0D }
@@ -46,7 +46,7 @@ enum YAMLTag: String {
       return .string(JSONParser.replacingInvalidUTF8(bytes.array[...]))
     }
     if tag == .text || tag == .other { return .string(text) }
-    switch (tag, try plain(text, at: position)) {
+    switch (tag, try resolvePlainScalar(text, at: position)) {
     case (.null, .null): return .null
     case (.boolean, .bool(let flag)): return .bool(flag)
     case (.float, .number(let number)): return .number(number)
@@ -75,11 +75,11 @@ enum YAMLTag: String {
   }
 
   /// Whether the text resolves to a string when written as a plain scalar.
-  static func isText(_ text: String) -> Bool {
-    (try? plain(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
+  static func resolvesToString(_ text: String) -> Bool {
+    (try? resolvePlainScalar(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
   }
 
-  private static func plain(_ text: String, at position: TextPosition) throws(YAMLError)
+  private static func resolvePlainScalar(_ text: String, at position: TextPosition) throws(YAMLError)
     -> JSONValue
   {
     switch text {
@@ -93,7 +93,7 @@ enum YAMLTag: String {
     default: break
     }
     guard let first = text.utf8.first, isNumberStart(first) else { return .string(text) }
-    return number(text) ?? .string(text)
+    return parseNumber(text) ?? .string(text)
   }
 
   private static func isNumberStart(_ byte: UInt8) -> Bool {
@@ -103,18 +103,18 @@ enum YAMLTag: String {
 
   // MARK: - Numbers
 
-  private static func number(_ text: String) -> JSONValue? {
-    let (unsigned, isNegative) = parts(of: text)
-    return parseInteger(unsigned, isNegative).map(JSONValue.number) ?? float(unsigned, isNegative)
+  private static func parseNumber(_ text: String) -> JSONValue? {
+    let (unsigned, isNegative) = splitSign(of: text)
+    return parseInteger(unsigned, isNegative).map(JSONValue.number) ?? parseFloat(unsigned, isNegative)
   }
 
   private static func isFloat(_ text: String) -> Bool {
-    let (unsigned, isNegative) = parts(of: text)
+    let (unsigned, isNegative) = splitSign(of: text)
     return parseInteger(unsigned, isNegative) == nil
   }
 
   /// Returns the number without underscores and sign, and whether it is negative.
-  private static func parts(of text: String) -> (unsigned: String, isNegative: Bool) {
+  private static func splitSign(of text: String) -> (unsigned: String, isNegative: Bool) {
     let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
     let isNegative = bytes.first == UInt8(ascii: "-")
     let hasSign = isNegative || bytes.first == UInt8(ascii: "+")
@@ -140,7 +140,7 @@ enum YAMLTag: String {
   }
 
   /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
-  private static func float(_ unsigned: String, _ isNegative: Bool) -> JSONValue? {
+  private static func parseFloat(_ unsigned: String, _ isNegative: Bool) -> JSONValue? {
     var rest = Substring(unsigned)
     let integerPart = consumeDigits(&rest)
     var fraction = Substring()

@@ -13,7 +13,7 @@ extension JSONValue {
   /// text.
   private func writeYAML(into buffer: inout ByteBuffer, level: Int, isFirst: Bool) {
     guard level < Self.indentedLevelsMax else {
-      if !isFirst { buffer.indent(level) }
+      if !isFirst { buffer.writeIndentation(level) }
       writeYAMLFlow(into: &buffer)
       return buffer.write("\n")
     }
@@ -25,14 +25,14 @@ extension JSONValue {
     case .array(let elements):
       if elements.isEmpty { buffer.write("[]\n") }
       for (position, element) in elements.enumerated() {
-        if position > 0 || !isFirst { buffer.indent(level) }
+        if position > 0 || !isFirst { buffer.writeIndentation(level) }
         buffer.write("- ")
         element.writeYAML(into: &buffer, level: level + 1, isFirst: true)
       }
     case .object(let object):
       if object.isEmpty { buffer.write("{}\n") }
       for (position, member) in object.members.enumerated() {
-        if position > 0 || !isFirst { buffer.indent(level) }
+        if position > 0 || !isFirst { buffer.writeIndentation(level) }
         buffer.writeYAML(key: member.name, level: level)
         member.value.writeYAMLMember(into: &buffer, level: level)
       }
@@ -81,7 +81,7 @@ extension JSONValue {
 }
 
 extension ByteBuffer {
-  fileprivate mutating func indent(_ level: Int) {
+  fileprivate mutating func writeIndentation(_ level: Int) {
     for _ in 0..<level { write("  ") }
   }
 
@@ -90,7 +90,7 @@ extension ByteBuffer {
     if key.isPlainYAML, key.utf8.count < 128 { write(key) } else { writeYAML(quoted: key) }
     if key.needsExplicitKey {
       write("\n")
-      indent(level)
+      writeIndentation(level)
     }
     write(":")
   }
@@ -121,7 +121,7 @@ extension ByteBuffer {
     write("\n")
     for line in lines {
       if !line.isEmpty {
-        indent(max(level, 1))
+        writeIndentation(max(level, 1))
         write(String(line))
       }
       write("\n")
@@ -167,7 +167,7 @@ extension String {
     if "-?:".utf8.contains(first), utf8.count == 1 || utf8.dropFirst().first == 0x20 {
       return false
     }
-    return !looksLikeTime && YAMLTag.isText(self)
+    return !looksLikeTime && YAMLTag.resolvesToString(self)
   }
 
   /// Whether other parsers could read the string as a date, a time or a base-60 number.

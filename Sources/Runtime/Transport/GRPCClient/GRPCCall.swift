@@ -12,14 +12,14 @@ public enum GRPCCallError: Error, Hashable, Sendable {
   /// The server guarantees that it did not process the call (RFC 9113 section 8.7).
   case notProcessed
   /// The connection or stream ended during the call. The server may have processed it.
-  case lost(ChannelLoss)
+  case lost(CallInterruptionReason)
   /// The deadline expired. If the call was sent, the server may have processed it.
   case deadlineExceeded(wasSent: Bool)
   case cancelled
 }
 
 /// The reason why a call in progress was interrupted.
-public enum ChannelLoss: Hashable, Sendable {
+public enum CallInterruptionReason: Hashable, Sendable {
   case closed(ChannelCloseReason)
   case reset(HTTP2ErrorCode)
   /// The server sent invalid HTTP/2 data.
@@ -70,7 +70,7 @@ public final class GRPCCall {
     reader = GRPCMessageReader(messageBytesMax: messageBytesMax)
     if let timeout {
       deadline = Machine.now() + timeout
-      timer = loop.schedule(after: timeout) { [self] in expire() }
+      timer = loop.schedule(after: timeout) { [self] in handleDeadlineExceeded() }
     }
   }
 
@@ -112,12 +112,12 @@ public final class GRPCCall {
   /// Lets the server send at most one window more, until `resumeReceiving`.
   public func pauseReceiving() {
     guard let stream, let connection else { return }
-    connection.http2.withholdCredit(stream: stream)
+    connection.http2.pauseWindowUpdates(stream: stream)
   }
 
   public func resumeReceiving() {
     guard let stream, let connection else { return }
-    connection.http2.releaseCredit(stream: stream)
+    connection.http2.resumeWindowUpdates(stream: stream)
     connection.scheduleFlush()
   }
 
@@ -159,7 +159,7 @@ public final class GRPCCall {
     handler(.ended(error))
   }
 
-  private func expire() {
+  private func handleDeadlineExceeded() {
     timer = nil
     end(.deadlineExceeded(wasSent: wasSent), resetting: true)
   }

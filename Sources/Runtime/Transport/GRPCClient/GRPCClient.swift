@@ -62,7 +62,7 @@ public final class GRPCClient {
   ///   lowercase names. - timeout: the time from now, including connecting; the remainder is sent
   ///   to the server. - handler: receives every event of the call.
   /// - Returns: the call, for sending messages.
-  public func start(
+  public func startCall(
     _ path: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     handler: @escaping (GRPCCallEvent) -> Void
   ) -> GRPCCall {
@@ -78,12 +78,12 @@ public final class GRPCClient {
 
   /// Performs a call with one request and one response. `completion` runs once, on the loop.
   @discardableResult
-  public func unary(
+  public func startUnaryCall(
     _ path: Bytes, _ request: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     completion: @escaping (Result<Bytes, GRPCCallError>) -> Void
   ) -> GRPCCall {
     var response: Bytes?
-    let call = start(path, metadata: metadata, timeout: timeout) { event in
+    let call = startCall(path, metadata: metadata, timeout: timeout) { event in
       switch event {
       case .opened, .writable: break
       case .message(let message): response = message
@@ -109,7 +109,7 @@ public final class GRPCClient {
     loop.preconditionOnLoop()
     let last = state
     state = .closed
-    failWaiting(.cancelled)
+    failWaitingCalls(.cancelled)
     switch last {
     case .idle, .closed: break
     case .dialing(let dialer): dialer.cancel()
@@ -123,7 +123,7 @@ public final class GRPCClient {
     while let call = waiting.first, call.isEnded { _ = waiting.popFirst() }
     guard !waiting.isEmpty else { return }
     switch state {
-    case .closed: failWaiting(.cancelled)
+    case .closed: failWaitingCalls(.cancelled)
     case .dialing: break
     case .idle: dial()
     case .connected(let connection):
@@ -164,10 +164,10 @@ public final class GRPCClient {
 
   private func dialFailed(_ error: DialError) {
     state = .idle
-    failWaiting(.unreachable(error))
+    failWaitingCalls(.unreachable(error))
   }
 
-  private func failWaiting(_ error: GRPCCallError) {
+  private func failWaitingCalls(_ error: GRPCCallError) {
     // Calls that a handler starts now use a new connection.
     var failed = Deque<GRPCCall>()
     swap(&failed, &waiting)
@@ -178,7 +178,7 @@ public final class GRPCClient {
   func handshakeFailed(on connection: GRPCClientConnection, _ error: DialError) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle
-    failWaiting(.unreachable(error))
+    failWaitingCalls(.unreachable(error))
   }
 
   /// Called when the server has sent its first data, or a stream has ended.

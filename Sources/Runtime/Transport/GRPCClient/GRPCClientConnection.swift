@@ -22,7 +22,7 @@ final class GRPCClientConnection: ChannelDelegate {
   private var isHandling = false
   private var isFlushScheduled = false
   private var isClosing = false
-  private var loss: ChannelLoss?
+  private var loss: CallInterruptionReason?
   private var lastReceived: Instant
   private var lastReplenished: Instant
   private var pingedAt: Instant?
@@ -37,7 +37,7 @@ final class GRPCClientConnection: ChannelDelegate {
   /// Allocated once, because a literal allocates on each use.
   private static let statusOK: Bytes = "200"
 
-  private enum Bounds {
+  private enum HeaderCacheLimits {
     /// Exceeds the method count of any service. Limits memory if a caller uses arbitrary paths.
     static let sharedBlocks = 64
   }
@@ -82,7 +82,7 @@ final class GRPCClientConnection: ChannelDelegate {
     if let known = sharedBlocks[path] { return known }
     let block = HPACKEncoder.encode(
       GRPCRequest.headers(path: path, authority: authority, scheme: scheme))
-    if sharedBlocks.count < Bounds.sharedBlocks { sharedBlocks[path] = block }
+    if sharedBlocks.count < HeaderCacheLimits.sharedBlocks { sharedBlocks[path] = block }
     return block
   }
 
@@ -145,7 +145,7 @@ final class GRPCClientConnection: ChannelDelegate {
     pingedAt = nil
     if loop.now - lastReplenished >= .seconds(1) {
       lastReplenished = loop.now
-      http2.replenish()
+      http2.replenishAbuseBudgets()
     }
     http2.receive(bytes, into: &events)
     handleEvents()
@@ -165,10 +165,10 @@ final class GRPCClientConnection: ChannelDelegate {
     // Do not redial for the waiting calls. A server that accepts and then closes connections, for
     // example because it requires a certificate, would cause an endless loop.
     if !hasReceivedData { client?.handshakeFailed(on: self, .closed(channel.peerAddress, reason)) }
-    finish(loss ?? .closed(reason))
+    handleConnectionLoss(loss ?? .closed(reason))
   }
 
-  private func finish(_ loss: ChannelLoss) {
+  private func handleConnectionLoss(_ loss: CallInterruptionReason) {
     isClosing = true
     channel = nil
     keepAlive?.cancel()

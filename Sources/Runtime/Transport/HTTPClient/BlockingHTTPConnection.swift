@@ -66,21 +66,21 @@ public final class BlockingHTTPConnection: Sendable {
     state.connection.stream(request, headTimeout: timeout) { [unowned state] in
       state.events.append($0)
     }
-    guard case .head(let status, let fields) = try next() else {
+    guard case .head(let status, let fields) = try waitForNextEvent() else {
       preconditionFailure("a response begins with its head")
     }
     return (status, fields)
   }
 
   /// Returns the next part of the response body, or nil at its end.
-  public func read() throws(HTTPClientError) -> Bytes? {
+  public func readBodyChunk() throws(HTTPClientError) -> Bytes? {
     guard state.isReading else { return nil }
-    if case .body(let bytes) = try next() { return bytes }
+    if case .body(let bytes) = try waitForNextEvent() { return bytes }
     state.isReading = false
     return nil
   }
 
-  private func next() throws(HTTPClientError) -> HTTPStreamEvent {
+  private func waitForNextEvent() throws(HTTPClientError) -> HTTPStreamEvent {
     let state = state
     _ = loop.run(atMost: timeout) { !state.events.isEmpty }
     guard let event = state.events.popFirst() else { throw .timedOut }

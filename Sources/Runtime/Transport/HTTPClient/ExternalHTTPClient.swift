@@ -6,7 +6,7 @@ internal import Linux
 /// The client for servers outside the cluster. It uses the proxy that the environment specifies,
 /// and one connection for each request. `BlockingHTTPConnection` does the same for large bodies.
 public struct ExternalHTTPClient: Sendable {
-  public let proxies = HTTPProxies(environment: Machine.environmentValue)
+  public let proxies = HTTPProxySettings(environment: Machine.environmentValue)
   private let loop: EventLoop
   private let settings: ChannelSettings
   private let bodyBytesMax: Int

@@ -80,7 +80,7 @@ public struct HTTPClient: Sendable {
   /// Closes the pool, and drops the requests of `enqueue` without completing them.
   public func close() {
     state.isClosed = true
-    while !state.idle.isEmpty { removeIdle(at: 0).cancel() }
+    while !state.idle.isEmpty { removeIdleConnection(at: 0).cancel() }
     state.queue.removeAll()
     state.queueConnection?.cancel()
   }
@@ -109,12 +109,12 @@ public struct HTTPClient: Sendable {
     _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes(),
     timeout: Duration
   ) async throws(HTTPClientError) -> HTTPResponse {
-    try await response {
+    try await awaitResponse {
       send(method, url, fields: fields, body: body, timeout: timeout, completion: $0)
     }
   }
 
-  private func response(
+  private func awaitResponse(
     _ start: @escaping @Sendable (@escaping (Outcome) -> Void) -> Void
   ) async throws(HTTPClientError) -> HTTPResponse {
     try await withCheckedContinuation { (continuation: CheckedContinuation<Outcome, Never>) in
@@ -148,35 +148,35 @@ public struct HTTPClient: Sendable {
       authority.removingSuffix(settings.tls == nil ? ":80" : ":443").map { String($0) } ?? authority
     )
     let deadline = Machine.now() + timeout
-    func attempt(over reused: HTTPConnection?) {
+    func attemptRequest(over reused: HTTPConnection?) {
       let connection = reused ?? connect(to: server)
       let remaining = max(deadline - Machine.now(), .zero)
       connection.fetch(request, timeout: remaining, bodyBytesMax: bodyBytesMax) { outcome in
         if reused != nil, !connection.hasReceivedBytes, case .failure(.truncated) = outcome {
-          return attempt(over: nil)
+          return attemptRequest(over: nil)
         }
-        addIdle(connection)
+        addIdleConnection(connection)
         completion(outcome)
       }
     }
     let index = state.idle.lastIndex { $0.connection.server == server && $0.connection.isUsable }
-    attempt(over: index.map(removeIdle))
+    attemptRequest(over: index.map(removeIdleConnection))
   }
 
   /// The async form. Cancelling the task does not cancel the request.
   public func send(
     _ request: Request, to server: Server, timeout: Duration
   ) async throws(HTTPClientError) -> HTTPResponse {
-    try await response { send(request, to: server, timeout: timeout, completion: $0) }
+    try await awaitResponse { send(request, to: server, timeout: timeout, completion: $0) }
   }
 
   private func connect(to server: Server) -> HTTPConnection {
     HTTPConnection(to: server, keepsAlive: true, loop: loop, settings: settings)
   }
 
-  private func addIdle(_ connection: HTTPConnection) {
+  private func addIdleConnection(_ connection: HTTPConnection) {
     guard connection.isUsable, !state.isClosed else { return connection.cancel() }
-    if state.idle.count == Self.idleCountMax { removeIdle(at: 0).cancel() }
+    if state.idle.count == Self.idleCountMax { removeIdleConnection(at: 0).cancel() }
     let timer = loop.schedule(after: Self.idleTimeout) {
       state.idle.removeAll { $0.connection === connection }
       connection.cancel()
@@ -184,7 +184,7 @@ public struct HTTPClient: Sendable {
     state.idle.append((connection, timer))
   }
 
-  private func removeIdle(at index: Int) -> HTTPConnection {
+  private func removeIdleConnection(at index: Int) -> HTTPConnection {
     let entry = state.idle.remove(at: index)
     loop.cancel(entry.timer)
     return entry.connection

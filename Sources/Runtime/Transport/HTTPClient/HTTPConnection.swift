@@ -41,7 +41,7 @@ public final class HTTPConnection {
       self
     } completion: { [self] outcome in
       dialer = nil
-      if case .failure(let error) = outcome { finish(.failed(.unreachable(error))) }
+      if case .failure(let error) = outcome { finishRequest(.failed(.unreachable(error))) }
     }
   }
 
@@ -54,7 +54,7 @@ public final class HTTPConnection {
       switch event {
       case .head: break
       case .body(let bytes) where body.count + bytes.count > bodyBytesMax:
-        finish(.failed(.bodyTooLarge(bytesMax: bodyBytesMax)))
+        finishRequest(.failed(.bodyTooLarge(bytesMax: bodyBytesMax)))
       case .body(let bytes): body.write(bytes)
       case .end:
         guard let head else { preconditionFailure("a response begins with its head") }
@@ -75,12 +75,12 @@ public final class HTTPConnection {
   }
 
   /// Stops reading until `resume`. Bytes that were read in this loop iteration are still delivered.
-  public func pause() {
+  public func pauseReading() {
     isPaused = true
     channel?.pauseReading()
   }
 
-  public func resume() {
+  public func resumeReading() {
     isPaused = false
     channel?.resumeReading()
   }
@@ -129,21 +129,21 @@ public final class HTTPConnection {
     HTTP1Writer.writeRequest(
       method: request.method, target: Bytes(origin + request.target), fields, into: &unsent)
     unsent.write(request.body)
-    timer = loop.schedule(after: timeout) { [self] in finish(.failed(.timedOut)) }
+    timer = loop.schedule(after: timeout) { [self] in finishRequest(.failed(.timedOut)) }
     if tunnelTLS == nil { channel?.write(&unsent) }
   }
 
-  private func continueTunnel(with bytes: Bytes, _ tls: TLSContext, on channel: Channel) {
+  private func handleTunnelResponse(with bytes: Bytes, _ tls: TLSContext, on channel: Channel) {
     switch tunnelRequest?.receive(bytes) {
     case nil: break
-    case .rejected(let status): finish(.failed(.rejectedByProxy(status)))
-    case .invalid(let error): finish(.failed(.invalidResponse(error)))
+    case .rejected(let status): finishRequest(.failed(.rejectedByProxy(status)))
+    case .invalid(let error): finishRequest(.failed(.invalidResponse(error)))
     case .open:
       tunnelRequest = nil
       do throws(CryptoError) {
         channel.startTLS(try tls.makeSession(serverName: server.name))
       } catch {
-        finish(.failed(.unreachable(.channel(.crypto(error)))))
+        finishRequest(.failed(.unreachable(.channel(.crypto(error)))))
       }
     }
   }
@@ -152,22 +152,22 @@ public final class HTTPConnection {
     for (index, event) in events.enumerated() {
       switch event {
       case .response(let head) where forwardProxy != nil && head.status.rawValue == 407:
-        finish(.failed(.rejectedByProxy(head.status)))
+        finishRequest(.failed(.rejectedByProxy(head.status)))
       case .response(let head):
         self.head = head
         handler?(.head(head.status, head.fields))
       case .body(let bytes): handler?(.body(bytes))
       case .end:
         let isPersistent = head?.keepAlive == true
-        finish(.end, staysOpen: keepsAlive && isPersistent && index == events.count - 1)
-      case .failed(.truncated): finish(.failed(.truncated(.peer)))
-      case .failed(let error): finish(.failed(.invalidResponse(error)))
+        finishRequest(.end, staysOpen: keepsAlive && isPersistent && index == events.count - 1)
+      case .failed(.truncated): finishRequest(.failed(.truncated(.peer)))
+      case .failed(let error): finishRequest(.failed(.invalidResponse(error)))
       case .request: preconditionFailure("a client's parser reads responses")
       }
     }
   }
 
-  private func finish(_ last: HTTPStreamEvent, staysOpen: Bool = false) {
+  private func finishRequest(_ last: HTTPStreamEvent, staysOpen: Bool = false) {
     let handler = handler.take()
     if staysOpen { cancelTimer() } else { cancel() }
     handler?(last)
@@ -195,7 +195,7 @@ extension HTTPConnection: ChannelDelegate {
   public func received(_ bytes: Bytes, on channel: Channel) {
     // Unsolicited bytes must not become the response to the next request.
     guard handler != nil else { return cancel() }
-    if let tunnelTLS { return continueTunnel(with: bytes, tunnelTLS, on: channel) }
+    if let tunnelTLS { return handleTunnelResponse(with: bytes, tunnelTLS, on: channel) }
     hasReceivedBytes = true
     var events: [HTTP1Event] = []
     parser.receive(bytes, into: &events)
@@ -209,7 +209,7 @@ extension HTTPConnection: ChannelDelegate {
     var events: [HTTP1Event] = []
     parser.receiveEnd(into: &events)
     handle(events)
-    finish(.failed(.truncated(.peer)))
+    finishRequest(.failed(.truncated(.peer)))
   }
 
   public func congestionChanged(_ channel: Channel) { upgradeDelegate?.congestionChanged(channel) }
@@ -219,7 +219,7 @@ extension HTTPConnection: ChannelDelegate {
     // that.
     if keepsAlive, case .tls(.truncated) = reason { return peerClosed(channel) }
     self.channel = nil
-    finish(.failed(.truncated(reason)))
+    finishRequest(.failed(.truncated(reason)))
     upgradeDelegate?.closed(channel, because: reason)
   }
 }

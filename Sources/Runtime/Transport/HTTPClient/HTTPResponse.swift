@@ -19,7 +19,7 @@ public enum HTTPClientError: Error, Hashable, Sendable {
   case truncated(ChannelCloseReason)
   case bodyTooLarge(bytesMax: Int)
   case timedOut
-  case invalidProxy(HTTPProxy.Invalid)
+  case invalidProxy(HTTPProxy.InvalidURLError)
   /// The proxy did not forward the request.
   case rejectedByProxy(StatusCode)
 }

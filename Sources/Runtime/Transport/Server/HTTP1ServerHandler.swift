@@ -39,10 +39,10 @@ final class HTTP1ServerHandler {
     let isHead: Bool
     let keepAlive: Bool
     let isChunkable: Bool
-    var body = Body.none
+    var body = BodyFraming.none
     var isCancelledByEOF = false
 
-    enum Body {
+    enum BodyFraming {
       case none
       case chunks
       case untilClose
@@ -64,15 +64,15 @@ final class HTTP1ServerHandler {
     parser.receive(bytes, into: &events)
     for event in events { pendingEvents.append(event) }
     events.removeAll(keepingCapacity: true)
-    advance()
+    processPendingEvents()
   }
 
-  func receiveEnd() {
+  func handleEndOfInput() {
     hasPeerClosed = true
     var events: [HTTP1Event] = []
     parser.receiveEnd(into: &events)
     for event in events { pendingEvents.append(event) }
-    advance()
+    processPendingEvents()
     switch state {
     // A client may close its side and still read the response.
     case .responding(let response): if response.isCancelledByEOF { connection.abort() }
@@ -87,7 +87,7 @@ final class HTTP1ServerHandler {
     if hasPeerClosed { connection.abort() }
   }
 
-  private func advance() {
+  private func processPendingEvents() {
     while true {
       if case .responding = state { break }
       if case .closing = state { return }
@@ -98,19 +98,19 @@ final class HTTP1ServerHandler {
     if case .responding = state, !pendingEvents.isEmpty { connection.pauseReading() }
   }
 
-  func resume() {
+  func resumeReadingIfPossible() {
     if case .responding = state, !pendingEvents.isEmpty { return }
     guard !connection.isClosed, !connection.isCongested else { return }
     connection.resumeReading()
   }
 
   /// Called when the connection is no longer congested.
-  func writable() {
+  func handleWritable() {
     guard case .responding(let response) = state else { return }
     switch response.body {
     case .none: break
     case .chunks, .untilClose:
-      connection.server.delegate?.requestWritable(on: connection.id(response.stream))
+      connection.server.delegate?.requestWritable(on: connection.streamID(response.stream))
     }
   }
 
@@ -148,16 +148,16 @@ final class HTTP1ServerHandler {
       dispatchRequest(head, body.take())
     case .failed(let error):
       connection.server.metrics.protocolErrors += 1
-      fail(error.status)
+      sendErrorAndClose(error.status)
     case .response: preconditionFailure("a server's parser reads requests")
     }
   }
 
   /// Returns the next request number. It wraps around after 2^31 requests, which is safe because
   /// only one is active.
-  static func number(after stream: UInt32) -> UInt32 { stream &+ 2 }
+  static func nextStreamID(after stream: UInt32) -> UInt32 { stream &+ 2 }
 
-  private func request(_ head: HTTP1RequestHead, _ body: Bytes) -> HTTPRequest? {
+  private func makeRequest(_ head: HTTP1RequestHead, _ body: Bytes) -> HTTPRequest? {
     guard let peer = connection.client,
       let target = HTTPRequestTarget(head.target, method: head.method)
     else { return nil }
@@ -168,34 +168,34 @@ final class HTTP1ServerHandler {
   }
 
   private func dispatchRequest(_ head: HTTP1RequestHead, _ body: Bytes) {
-    guard let request = request(head, body) else { return reject(.badRequest, head) }
+    guard let request = makeRequest(head, body) else { return reject(.badRequest, head) }
     let stream = nextStream
-    nextStream = Self.number(after: stream)
+    nextStream = Self.nextStreamID(after: stream)
     readingSince = nil
     state = .responding(
       ResponseState(
         stream: stream, isHead: head.method == Self.head, keepAlive: head.keepAlive,
         isChunkable: head.minorVersion >= 1))
     guard !request.isServerWide else { return respond(.ok, HeaderFields(), Bytes(), on: stream) }
-    connection.server.delegate?.received(request, on: connection.id(stream))
+    connection.server.delegate?.received(request, on: connection.streamID(stream))
   }
 
   /// Rejects a request and closes the connection, to avoid reading the rest of it.
   private func reject(_ status: StatusCode, _ head: HTTP1RequestHead) {
-    let rejectedRequest = request(head, Bytes())
-    fail(
-      status, connection.server.delegate?.rejection(status, of: rejectedRequest),
+    let rejectedRequest = makeRequest(head, Bytes())
+    sendErrorAndClose(
+      status, connection.server.delegate?.rejectionResponse(status, of: rejectedRequest),
       head.method == Self.head)
   }
 
-  private func fail(
+  private func sendErrorAndClose(
     _ status: StatusCode, _ rejection: HTTPRejection? = nil, _ isHead: Bool = false
   ) {
     state = .closing
     pendingEvents.removeAll()
     var buffer = ByteBuffer()
     let content =
-      rejection ?? connection.server.delegate?.rejection(status, of: nil) ?? HTTPRejection(status)
+      rejection ?? connection.server.delegate?.rejectionResponse(status, of: nil) ?? HTTPRejection(status)
     HTTP1Writer.writeResponse(
       status, content.fields, body: content.body, keepAlive: false, isHead: isHead, into: &buffer)
     connection.write(&buffer)
@@ -204,18 +204,18 @@ final class HTTP1ServerHandler {
 
   func connectionClosed() {
     if case .responding(let response) = state {
-      connection.server.delegate?.requestClosed(on: connection.id(response.stream))
+      connection.server.delegate?.requestClosed(on: connection.streamID(response.stream))
     }
     state = .closing
   }
 
   // MARK: - Timeouts
 
-  func sweep(_ now: Instant) {
+  func checkTimeouts(_ now: Instant) {
     switch state {
     case .reading, .body:
       if let since = readingSince {
-        if now - since >= limits.headTimeout { fail(StatusCode(rawValue: 408)) }
+        if now - since >= limits.headTimeout { sendErrorAndClose(StatusCode(rawValue: 408)) }
       } else if now - idleSince >= limits.idleTimeout {
         connection.close()
       }
@@ -246,7 +246,7 @@ final class HTTP1ServerHandler {
     HTTP1Writer.writeResponse(
       status, fields, body: body, keepAlive: keepAlive, isHead: response.isHead, into: &buffer)
     connection.write(&buffer)
-    finish(keepAlive: keepAlive)
+    finishResponse(keepAlive: keepAlive)
   }
 
   func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
@@ -277,7 +277,7 @@ final class HTTP1ServerHandler {
     case .untilClose: if !response.isHead { buffer.write(bytes) }
     }
     connection.write(&buffer)
-    if isLast { finish(keepAlive: response.keepAlive && response.isChunkable && !isDraining) }
+    if isLast { finishResponse(keepAlive: response.keepAlive && response.isChunkable && !isDraining) }
   }
 
   /// Sends the 101 response. Rejects a client that has sent more data already, because those bytes
@@ -285,7 +285,7 @@ final class HTTP1ServerHandler {
   func switchProtocols(_ fields: HeaderFields, on stream: UInt32) -> Bool {
     guard activeResponse(to: stream) != nil else { return false }
     guard pendingEvents.isEmpty, parser.isBetweenMessages, !hasPeerClosed else {
-      fail(.badRequest)
+      sendErrorAndClose(.badRequest)
       return false
     }
     var buffer = ByteBuffer()
@@ -302,7 +302,7 @@ final class HTTP1ServerHandler {
     connection.abort()
   }
 
-  private func finish(keepAlive: Bool) {
+  private func finishResponse(keepAlive: Bool) {
     guard keepAlive, !(hasPeerClosed && pendingEvents.isEmpty) else {
       state = .closing
       return connection.close()
@@ -311,13 +311,13 @@ final class HTTP1ServerHandler {
     idleSince = connection.server.loop.now
     readingSince = pendingEvents.isEmpty ? nil : idleSince
     // Avoid an extra loop iteration if no further request is pending.
-    guard !pendingEvents.isEmpty else { return resume() }
+    guard !pendingEvents.isEmpty else { return resumeReadingIfPossible() }
     // The delegate is inside a call to the server, so deliver the next request from the loop.
     // Capture the connection, because it may be closed and released by then.
     connection.server.loop.submitLocally { [self, connection] in
       guard !connection.isClosed else { return }
-      advance()
-      resume()
+      processPendingEvents()
+      resumeReadingIfPossible()
     }
   }
 }

@@ -6,7 +6,7 @@ extension HTTP2ServerHandler {
   /// Opens or rejects a call. Returns false if the headers are those of a plain request.
   func startCall(_ stream: UInt32, _ fields: HeaderFields, for delegate: Delegate) -> Bool {
     do throws(GRPCRequestError) {
-      open(try calls.request(fields), on: stream, for: delegate)
+      openCall(try calls.parseRequest(fields), on: stream, for: delegate)
     } catch {
       guard case .rejected(let status) = error else { return false }
       http2.sendStatus(stream: stream, status)
@@ -14,8 +14,8 @@ extension HTTP2ServerHandler {
     return true
   }
 
-  private func open(_ request: GRPCRequest, on stream: UInt32, for delegate: Delegate) {
-    switch delegate?.callOpened(request, on: id(stream), from: peer) {
+  private func openCall(_ request: GRPCRequest, on stream: UInt32, for delegate: Delegate) {
+    switch delegate?.callOpened(request, on: streamID(stream), from: peer) {
     case nil: break
     case .reject(let status): http2.sendStatus(stream: stream, status)
     case .rejectUnprocessed: http2.reset(stream: stream, .refusedStream)
@@ -26,7 +26,7 @@ extension HTTP2ServerHandler {
       guard let timeout else { return }
       let server = connection.server
       let delay = Duration.nanoseconds(Int64(clamping: min(timeout, 1 << 60)))
-      server.setDeadline(server.loop.now + delay, id(stream))
+      server.setDeadline(server.loop.now + delay, streamID(stream))
     }
   }
 
@@ -37,7 +37,7 @@ extension HTTP2ServerHandler {
     var input = bytes
     do throws(GRPCStatus) {
       while let message = try calls.nextMessage(of: call, on: stream, from: &input) {
-        delegate?.callReceived(message, on: id(stream), tag: call.tag)
+        delegate?.callReceived(message, on: streamID(stream), tag: call.tag)
         // The delegate may have ended the call.
         guard !input.isEmpty, calls.contains(stream) else { return }
       }
@@ -49,7 +49,7 @@ extension HTTP2ServerHandler {
   func halfClose(_ stream: UInt32, for delegate: Delegate) {
     do throws(GRPCStatus) {
       guard let call = try calls.halfClose(stream) else { return }
-      delegate?.callHalfClosed(on: id(stream), tag: call.tag)
+      delegate?.callHalfClosed(on: streamID(stream), tag: call.tag)
     } catch {
       failCall(stream, error)
     }
@@ -58,10 +58,10 @@ extension HTTP2ServerHandler {
   /// Ends a call with an error and notifies the delegate.
   private func failCall(_ stream: UInt32, _ status: GRPCStatus) {
     http2.sendStatus(stream: stream, status)
-    close(stream)
+    handleStreamClosed(stream)
   }
 
-  func expire(_ stream: UInt32) {
+  func handleDeadlineExceeded(_ stream: UInt32) {
     guard let call = calls.call(stream), call.hasDeadline else { return }
     failCall(stream, GRPCStatus(.deadlineExceeded, "context deadline exceeded"))
     if !call.isHalfClosed { http2.reset(stream: stream, .cancel) }

@@ -2,7 +2,7 @@ internal import Base
 internal import HTTP
 
 extension HTTP2ServerHandler {
-  enum PlainRequest {
+  enum NonGRPCRequestState {
     case receiving(head: HeaderFields, body: ByteBuffer)
     /// The delegate has the complete request and is responding.
     case responding(isHead: Bool)
@@ -19,7 +19,7 @@ extension HTTP2ServerHandler {
     else { return }
     guard body.count + bytes.count <= limits.bodyBytesMax else {
       _ = removeRequest(stream)
-      let content = delegate?.rejection(.contentTooLarge, of: makeRequest(head, Bytes()))
+      let content = delegate?.rejectionResponse(.contentTooLarge, of: makeRequest(head, Bytes()))
       return reject(stream, .contentTooLarge, content)
     }
     bufferedRequestBytes += bytes.count
@@ -33,14 +33,14 @@ extension HTTP2ServerHandler {
     guard case .receiving(let head, let body) = requests[stream] else { return }
     _ = removeRequest(stream)
     guard let request = makeRequest(head, body.bytes) else {
-      return reject(stream, .badRequest, delegate?.rejection(.badRequest, of: nil))
+      return reject(stream, .badRequest, delegate?.rejectionResponse(.badRequest, of: nil))
     }
     requests[stream] = .responding(isHead: request.method == "HEAD")
     guard !request.isServerWide else { return respond(.ok, HeaderFields(), Bytes(), on: stream) }
-    delegate?.received(request, on: id(stream))
+    delegate?.received(request, on: streamID(stream))
   }
 
-  func removeRequest(_ stream: UInt32) -> PlainRequest? {
+  func removeRequest(_ stream: UInt32) -> NonGRPCRequestState? {
     let request = requests.removeValue(forKey: stream)
     if case .receiving(let head, let body) = request {
       bufferedRequestBytes -= head.listBytes + body.count

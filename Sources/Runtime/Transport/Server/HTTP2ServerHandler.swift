@@ -14,7 +14,7 @@ final class HTTP2ServerHandler {
   let limits: HTTPServerLimits
   var http2: HTTP2Connection
   var calls: OpenCalls
-  var requests = IntegerMap<UInt32, PlainRequest>()
+  var requests = IntegerMap<UInt32, NonGRPCRequestState>()
   /// The buffered bytes of incomplete plain requests.
   var bufferedRequestBytes = 0
   private var pingedAt: Instant?
@@ -37,7 +37,7 @@ final class HTTP2ServerHandler {
 
   var delegate: Delegate { connection.server.delegate }
 
-  func id(_ stream: UInt32) -> HTTPStreamID {
+  func streamID(_ stream: UInt32) -> HTTPStreamID {
     HTTPStreamID(connection: number, stream: stream)
   }
 
@@ -46,7 +46,7 @@ final class HTTP2ServerHandler {
   func receive(_ bytes: Bytes) {
     var input = bytes
     let delegate = delegate
-    while !hasFailed, let event = http2.next(from: &input) { handle(event, for: delegate) }
+    while !hasFailed, let event = http2.nextEvent(from: &input) { handle(event, for: delegate) }
   }
 
   private func handle(_ event: borrowing HTTP2Event, for delegate: Delegate) {
@@ -59,14 +59,14 @@ final class HTTP2ServerHandler {
         receiveData(Bytes(), on: stream, endStream: endStream, for: delegate)
       }
     case .oversizedHeaders(let stream, _):
-      reject(stream, .headerFieldsTooLarge, delegate?.rejection(.headerFieldsTooLarge, of: nil))
+      reject(stream, .headerFieldsTooLarge, delegate?.rejectionResponse(.headerFieldsTooLarge, of: nil))
     case .data(let stream, let bytes, let endStream):
       receiveData(bytes, on: stream, endStream: endStream, for: delegate)
     case .trailers(let stream, _): receiveData(Bytes(), on: stream, endStream: true, for: delegate)
-    case .reset(let stream, _): close(stream)
+    case .reset(let stream, _): handleStreamClosed(stream)
     case .writable(let stream):
-      if let call = calls.call(stream) { delegate?.callWritable(on: id(stream), tag: call.tag) }
-      if case .responding = requests[stream] { delegate?.requestWritable(on: id(stream)) }
+      if let call = calls.call(stream) { delegate?.callWritable(on: streamID(stream), tag: call.tag) }
+      if case .responding = requests[stream] { delegate?.requestWritable(on: streamID(stream)) }
     case .pong: break
     // A client that sends GOAWAY closes the connection when its streams have ended.
     case .goAway: break
@@ -96,29 +96,29 @@ final class HTTP2ServerHandler {
       calls.contains(stream) || requests[stream] != nil
     else { return }
     http2.reset(stream: stream, .enhanceYourCalm)
-    close(stream)
+    handleStreamClosed(stream)
   }
 
   /// Removes a stream that ended unexpectedly, and notifies the delegate.
-  func close(_ stream: UInt32) {
-    if let call = calls.remove(stream) { delegate?.callClosed(on: id(stream), tag: call.tag) }
-    if case .responding = removeRequest(stream) { delegate?.requestClosed(on: id(stream)) }
+  func handleStreamClosed(_ stream: UInt32) {
+    if let call = calls.remove(stream) { delegate?.callClosed(on: streamID(stream), tag: call.tag) }
+    if case .responding = removeRequest(stream) { delegate?.requestClosed(on: streamID(stream)) }
   }
 
   func connectionClosed() {
     hasFailed = true
-    for stream in (calls.streams + requests.keys).sorted() { close(stream) }
+    for stream in (calls.streams + requests.keys).sorted() { handleStreamClosed(stream) }
   }
 
   // MARK: - Timeouts
 
-  func sweep(_ now: Instant) {
-    http2.replenish()
+  func checkTimeouts(_ now: Instant) {
+    http2.replenishAbuseBudgets()
     let idleTime = now - connection.lastReceived
     if let pinged = pingedAt {
       if connection.lastReceived > pinged {
         pingedAt = nil
-      } else if now - pinged >= limits.keepAliveTimeout, !isReading(now, pinged: pinged) {
+      } else if now - pinged >= limits.keepAliveTimeout, !isClientStillReading(now, pinged: pinged) {
         connection.abort()
       }
     } else if idleTime >= limits.keepAliveInterval {
@@ -130,7 +130,7 @@ final class HTTP2ServerHandler {
 
   /// Whether the client may still be reading. A slow reader reaches the ping only after all earlier
   /// output.
-  private func isReading(_ now: Instant, pinged: Instant) -> Bool {
+  private func isClientStillReading(_ now: Instant, pinged: Instant) -> Bool {
     guard let progress = connection.progress else { return false }
     guard progress.inFlightCount == 0, progress.unsentCount == 0 else {
       return progressMonitor?.isPeerReading(progress, at: now, ackTimeout: limits.keepAliveTimeout)

@@ -117,7 +117,7 @@ public protocol HTTPServerDelegate: AnyObject {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID)
   /// Returns the response for a request that the server rejects with `status`. No other event
   /// follows. `request` has no body, and is nil if its head could not be parsed.
-  func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection
+  func rejectionResponse(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection
   /// A plain request's stream was closed before its response was complete.
   func requestClosed(on stream: HTTPStreamID)
   /// The unsent output of a congested response fell to its low watermark.
@@ -128,7 +128,7 @@ extension HTTPServerDelegate {
   /// Delegates that send only complete responses do not need this event.
   public func requestWritable(on stream: HTTPStreamID) {}
 
-  public func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
+  public func rejectionResponse(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     HTTPRejection(status)
   }
 }
@@ -221,7 +221,7 @@ public final class HTTPServer {
     }
   }
 
-  private enum Bounds {
+  private enum Intervals {
     /// How often deadlines and idle connections are checked, and abuse budgets are refilled.
     static let sweepInterval = Duration.seconds(1)
   }
@@ -265,7 +265,7 @@ public final class HTTPServer {
     listeners.append(listener)
     // One timer for all connections is cheaper than one per connection.
     if sweepTimer == nil {
-      sweepTimer = loop.scheduleRepeating(every: Bounds.sweepInterval) { [self] in sweep() }
+      sweepTimer = loop.scheduleRepeating(every: Intervals.sweepInterval) { [self] in checkTimeouts() }
     }
     return listener.address
   }
@@ -277,7 +277,7 @@ public final class HTTPServer {
   public func stopAccepting() {
     for listener in listeners { listener.close() }
     listeners.removeAll()
-    for number in connections.keys { connections[number]?.stopKeepingAlive() }
+    for number in connections.keys { connections[number]?.disableKeepAlive() }
   }
 
   /// Returns whether `drain` could interrupt a client that is about to send a request: one that has
@@ -299,7 +299,7 @@ public final class HTTPServer {
     listeners.removeAll()
     sweepTimer?.cancel()
     sweepTimer = nil
-    for number in connections.keys.sorted() { connections[number]?.sendAndClose() }
+    for number in connections.keys.sorted() { connections[number]?.flushAndClose() }
   }
 
   // MARK: - Connections
@@ -341,12 +341,12 @@ public final class HTTPServer {
     connections[number] = nil
   }
 
-  private func sweep() {
+  private func checkTimeouts() {
     while let first = deadlines.first, first.instant <= loop.now {
       _ = deadlines.popFirst()
-      connections[first.stream.connection]?.expire(first.stream.stream)
+      connections[first.stream.connection]?.handleDeadlineExceeded(first.stream.stream)
     }
-    for number in connections.keys { connections[number]?.sweep() }
+    for number in connections.keys { connections[number]?.checkTimeouts() }
   }
 
   func setDeadline(_ instant: Instant, _ stream: HTTPStreamID) {
@@ -401,12 +401,12 @@ public final class HTTPServer {
   }
 
   /// Keeps the client from sending more than one window on this call, until `releaseCredit`.
-  public func withholdCredit(on stream: HTTPStreamID) {
-    connections[stream.connection]?.withholdCredit(stream.stream)
+  public func pauseWindowUpdates(on stream: HTTPStreamID) {
+    connections[stream.connection]?.pauseWindowUpdates(stream.stream)
   }
 
-  public func releaseCredit(on stream: HTTPStreamID) {
-    connections[stream.connection]?.releaseCredit(stream.stream)
+  public func resumeWindowUpdates(on stream: HTTPStreamID) {
+    connections[stream.connection]?.resumeWindowUpdates(stream.stream)
   }
 
   /// Ends a call or a request without a response.

@@ -5,8 +5,8 @@ public import Linux
 
 /// A component's health and metrics endpoints over plain HTTP, as kube-controller-manager and
 /// kube-scheduler serve them.
-public final class HealthPort {
-  private let port: PlainHTTPPort
+public final class HealthServer {
+  private let port: PlainHTTPServer
 
   /// Listens on `address`. `notReadyReasons` returns the reasons why the component is not ready.
   /// `staticPages` has the responses for additional paths.
@@ -14,20 +14,20 @@ public final class HealthPort {
     on address: SocketAddress, loop: EventLoop, logger: Logger, staticPages: [String: String] = [:],
     metrics: @escaping () -> String, notReadyReasons: @escaping () -> [String]
   ) throws(Errno) {
-    port = try PlainHTTPPort(on: address, loop: loop, logger: logger) { request in
+    port = try PlainHTTPServer(on: address, loop: loop, logger: logger) { request in
       guard request.method == "GET" else {
-        return Self.page(.methodNotAllowed, "Method Not Allowed\n")
+        return Self.makeTextResponse(.methodNotAllowed, "Method Not Allowed\n")
       }
       switch request.path.text {
-      case "/metrics": return Self.page(.ok, metrics())
-      case "/healthz", "/livez": return Self.page(.ok, "ok")
+      case "/metrics": return Self.makeTextResponse(.ok, metrics())
+      case "/healthz", "/livez": return Self.makeTextResponse(.ok, "ok")
       case "/readyz":
         let lines = notReadyReasons().map { "[-]\($0)\n" }
-        if lines.isEmpty { return Self.page(.ok, "ok") }
-        return Self.page(.internalServerError, lines.joined() + "readyz check failed\n")
+        if lines.isEmpty { return Self.makeTextResponse(.ok, "ok") }
+        return Self.makeTextResponse(.internalServerError, lines.joined() + "readyz check failed\n")
       case let path:
-        return staticPages[path].map { Self.page(.ok, $0) }
-          ?? Self.page(.notFound, "404 page not found\n")
+        return staticPages[path].map { Self.makeTextResponse(.ok, $0) }
+          ?? Self.makeTextResponse(.notFound, "404 page not found\n")
       }
     }
   }
@@ -37,7 +37,7 @@ public final class HealthPort {
 
   public func close() { port.close() }
 
-  private static func page(_ status: StatusCode, _ body: String) -> PlainHTTPPort.Page {
-    PlainHTTPPort.Page(status, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body)
+  private static func makeTextResponse(_ status: StatusCode, _ body: String) -> PlainHTTPServer.Response {
+    PlainHTTPServer.Response(status, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body)
   }
 }

@@ -30,7 +30,7 @@ struct OpenCalls {
   mutating func call(_ stream: UInt32) -> Call? { calls[stream] }
   mutating func contains(_ stream: UInt32) -> Bool { calls.index(forKey: stream) != nil }
 
-  mutating func request(_ fields: HeaderFields) throws(GRPCRequestError) -> GRPCRequest {
+  mutating func parseRequest(_ fields: HeaderFields) throws(GRPCRequestError) -> GRPCRequest {
     if let lastRequest, lastRequest.fields == fields { return lastRequest }
     let request = try GRPCRequest(fields)
     lastRequest = request
@@ -49,7 +49,7 @@ struct OpenCalls {
     var reader =
       removeReader(stream)
       ?? GRPCMessageReader(messageBytesMax: messageBytesMax, usesGzip: call.usesGzip)
-    let message = try reader.next(from: &input)
+    let message = try reader.nextMessage(from: &input)
     guard !reader.isAtBoundary else { return message }
     bufferedBytes += reader.bufferedBytes
     readers[stream] = reader

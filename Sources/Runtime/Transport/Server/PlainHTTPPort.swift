@@ -4,13 +4,13 @@ public import HTTP
 public import Linux
 
 /// A plain HTTP server that responds to each request immediately with a short page.
-public final class PlainHTTPPort {
-  private let pages: PageResponder
+public final class PlainHTTPServer {
+  private let pages: PlainHTTPResponder
   private let server: HTTPServer
   /// The listening address, with the port that the kernel chose if 0 was requested.
   public let address: SocketAddress
 
-  public struct Page {
+  public struct Response {
     fileprivate let status: StatusCode
     fileprivate let fields: HeaderFields
     fileprivate let body: String
@@ -22,9 +22,9 @@ public final class PlainHTTPPort {
 
   public init(
     on address: SocketAddress, limits: HTTPServerLimits = HTTPServerLimits(), loop: EventLoop,
-    logger: Logger, page: @escaping (HTTPRequest) -> Page
+    logger: Logger, page: @escaping (HTTPRequest) -> Response
   ) throws(Errno) {
-    pages = PageResponder(page)
+    pages = PlainHTTPResponder(page)
     server = HTTPServer(loop: loop, delegate: pages, logger: logger, limits: limits)
     pages.server = server
     do {
@@ -38,11 +38,11 @@ public final class PlainHTTPPort {
   public func close() { server.close() }
 }
 
-private final class PageResponder: PlainHTTPDelegate {
-  private let page: (HTTPRequest) -> PlainHTTPPort.Page
+private final class PlainHTTPResponder: PlainHTTPDelegate {
+  private let page: (HTTPRequest) -> PlainHTTPServer.Response
   weak var server: HTTPServer?
 
-  init(_ page: @escaping (HTTPRequest) -> PlainHTTPPort.Page) {
+  init(_ page: @escaping (HTTPRequest) -> PlainHTTPServer.Response) {
     self.page = page
   }
 

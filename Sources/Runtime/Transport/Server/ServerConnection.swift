@@ -94,12 +94,12 @@ final class ServerConnection: Channel {
       case .http1: startHTTP1()
       }
       if case .sniffing = state { return }
-      deliver(first)
-    case .http1, .http2, .switched: deliver(bytes)
+      passToProtocolHandler(first)
+    case .http1, .http2, .switched: passToProtocolHandler(bytes)
     }
   }
 
-  private func deliver(_ bytes: Bytes) {
+  private func passToProtocolHandler(_ bytes: Bytes) {
     switch state {
     case .opening, .sniffing, .closed: break
     case .switched(let delegate): delegate.received(bytes, on: self)
@@ -112,11 +112,11 @@ final class ServerConnection: Channel {
 
   override func peerDidClose() {
     switch state {
-    case .opening, .sniffing, .closed: sendAndClose()
+    case .opening, .sniffing, .closed: flushAndClose()
     case .switched(let delegate): delegate.peerClosed(self)
-    case .http1(let handler): handler.receiveEnd()
+    case .http1(let handler): handler.handleEndOfInput()
     // All HTTP/2 streams end when the client closes its side.
-    case .http2: sendAndClose()
+    case .http2: flushAndClose()
     }
   }
 
@@ -128,8 +128,8 @@ final class ServerConnection: Channel {
     } else {
       scheduleFlush()
       guard case .http1(let handler) = state else { return resumeReading() }
-      handler.resume()
-      handler.writable()
+      handler.resumeReadingIfPossible()
+      handler.handleWritable()
     }
   }
 
@@ -137,7 +137,7 @@ final class ServerConnection: Channel {
     // A client that does not trust the server may simply disconnect, or send an alert first.
     if case .opening = state, isSecure, reason != .local, hasReceived {
       server.metrics.handshakesFailed += 1
-      if let message = server.handshakeWarnings.admit("TLS handshake failed", at: server.loop.now) {
+      if let message = server.handshakeWarnings.messageToLog("TLS handshake failed", at: server.loop.now) {
         server.logger.warn(message, ["peer": peerAddress, "reason": reason])
       }
     }
@@ -154,27 +154,27 @@ final class ServerConnection: Channel {
 
   // MARK: - Housekeeping
 
-  func sweep() {
+  func checkTimeouts() {
     let now = server.loop.now
     let limits = server.limits
     switch state {
     case .opening, .sniffing:
       if now - openedAt >= limits.headTimeout { abort() }
-    case .http1(let handler): handler.sweep(now)
+    case .http1(let handler): handler.checkTimeouts(now)
     case .http2(let handler):
-      handler.sweep(now)
+      handler.checkTimeouts(now)
       scheduleFlush()
     case .switched, .closed: break
     }
   }
 
-  func expire(_ stream: UInt32) {
+  func handleDeadlineExceeded(_ stream: UInt32) {
     guard case .http2(let handler) = state else { return }
-    handler.expire(stream)
+    handler.handleDeadlineExceeded(stream)
     scheduleFlush()
   }
 
-  func stopKeepingAlive() {
+  func disableKeepAlive() {
     keepsAlive = false
   }
 
@@ -189,7 +189,7 @@ final class ServerConnection: Channel {
 
   func drain() {
     switch state {
-    case .opening, .sniffing, .switched, .closed: sendAndClose()
+    case .opening, .sniffing, .switched, .closed: flushAndClose()
     case .http1(let handler): handler.drain()
     case .http2(let handler):
       handler.drain()
@@ -197,7 +197,7 @@ final class ServerConnection: Channel {
     }
   }
 
-  func sendAndClose() {
+  func flushAndClose() {
     flush()
     close()
   }
@@ -234,36 +234,36 @@ final class ServerConnection: Channel {
 
   // MARK: - Sending responses
 
-  func id(_ stream: UInt32) -> HTTPStreamID { HTTPStreamID(connection: number, stream: stream) }
+  func streamID(_ stream: UInt32) -> HTTPStreamID { HTTPStreamID(connection: number, stream: stream) }
 
-  private func withHTTP2(_ body: (HTTP2ServerHandler) -> Void) {
+  private func withHTTP2Handler(_ body: (HTTP2ServerHandler) -> Void) {
     guard case .http2(let handler) = state else { return }
     body(handler)
     scheduleFlush()
   }
 
   func sendUnaryResponse(_ message: Bytes, on stream: UInt32) {
-    withHTTP2 { $0.sendUnaryResponse(message, on: stream) }
+    withHTTP2Handler { $0.sendUnaryResponse(message, on: stream) }
   }
 
   func sendMessage(_ message: Bytes, on stream: UInt32) {
-    withHTTP2 { $0.sendMessage(message, on: stream) }
+    withHTTP2Handler { $0.sendMessage(message, on: stream) }
   }
 
   func startMessage(byteCount: UInt32, on stream: UInt32) {
-    withHTTP2 { $0.startMessage(byteCount: byteCount, on: stream) }
+    withHTTP2Handler { $0.startMessage(byteCount: byteCount, on: stream) }
   }
 
   func sendMessagePart(_ part: Bytes, on stream: UInt32) {
-    withHTTP2 { $0.sendMessagePart(part, on: stream) }
+    withHTTP2Handler { $0.sendMessagePart(part, on: stream) }
   }
 
   func sendCallHeaders(on stream: UInt32) {
-    withHTTP2 { $0.sendCallHeaders(on: stream) }
+    withHTTP2Handler { $0.sendCallHeaders(on: stream) }
   }
 
   func sendStatus(_ status: GRPCStatus, on stream: UInt32) {
-    withHTTP2 { $0.sendStatus(status, on: stream) }
+    withHTTP2Handler { $0.sendStatus(status, on: stream) }
   }
 
   func isCongested(_ stream: UInt32) -> Bool {
@@ -288,12 +288,12 @@ final class ServerConnection: Channel {
     return StreamProgress(pendingBytes: pendingBytes(stream), acknowledgedCount: acknowledged ?? 0)
   }
 
-  func withholdCredit(_ stream: UInt32) {
-    withHTTP2 { $0.http2.withholdCredit(stream: stream) }
+  func pauseWindowUpdates(_ stream: UInt32) {
+    withHTTP2Handler { $0.http2.pauseWindowUpdates(stream: stream) }
   }
 
-  func releaseCredit(_ stream: UInt32) {
-    withHTTP2 { $0.http2.releaseCredit(stream: stream) }
+  func resumeWindowUpdates(_ stream: UInt32) {
+    withHTTP2Handler { $0.http2.resumeWindowUpdates(stream: stream) }
   }
 
   func reset(_ stream: UInt32, _ code: HTTP2ErrorCode) {

@@ -19,11 +19,11 @@ final class AccessScenario {
   /// The last client that was granted the lock, and until when it may rely on that.
   private var holder: (lease: Int64, until: Instant)?
 
-  private static let root = user("root")
-  private static let app = user("app")
+  private static let root = userIdentity("root")
+  private static let app = userIdentity("app")
   private static let queue = "lock"
 
-  private static func user(_ name: Bytes) -> ClientIdentity {
+  private static func userIdentity(_ name: Bytes) -> ClientIdentity {
     ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1 << 40))
   }
 
@@ -51,7 +51,7 @@ final class AccessScenario {
   private func setUp(step: Int) {
     let noPassword = AuthUserAddOptions(noPassword: true)
     let locks = AuthPermission(permType: .readwrite, key: "lock/", rangeEnd: "lock0")
-    let steps: [(Method, any ProtobufMessage)] = [
+    let steps: [(RPCMethod, any ProtobufMessage)] = [
       (.userAdd, AuthUserAddRequest(name: "root", options: noPassword)),
       (.userGrantRole, AuthUserGrantRoleRequest(user: "root", role: "root")),
       (.userAdd, AuthUserAddRequest(name: "app", options: noPassword)),
@@ -63,13 +63,13 @@ final class AccessScenario {
     guard step < steps.count else {
       enabledIndex = appliedIndexes.max()
       grantAndRevoke()
-      for _ in 0..<2 { probe() }
-      for _ in 0..<4 { contend() }
+      for _ in 0..<2 { accessRevokedKey() }
+      for _ in 0..<4 { contendForLock() }
       return
     }
     calls.call(steps[step].0, steps[step].1, as: Self.root) { [unowned self] status in
       let isDone = [.ok, .userExists, .roleExists].contains(status)
-      calls.pause(upTo: 20) { [unowned self] in setUp(step: isDone ? step + 1 : step) }
+      calls.runAfterRandomDelay(upTo: 20) { [unowned self] in setUp(step: isDone ? step + 1 : step) }
     }
   }
 
@@ -82,7 +82,7 @@ final class AccessScenario {
     let grant = AuthRoleGrantPermissionRequest(
       name: "app", perm: AuthPermission(permType: .readwrite, key: key))
     calls.call(.roleGrantPermission, grant, as: Self.root) { [unowned self] status in
-      calls.pause(upTo: 300) { [unowned self] in status == .ok ? use(key) : grantAndRevoke() }
+      calls.runAfterRandomDelay(upTo: 300) { [unowned self] in status == .ok ? writeGrantedKey(key) : grantAndRevoke() }
     }
   }
 
@@ -90,24 +90,24 @@ final class AccessScenario {
     world.hosts.compactMap { $0.member?.stats.appliedIndex }
   }
 
-  private func use(_ key: Bytes) {
+  private func writeGrantedKey(_ key: Bytes) {
     // A member that has not yet seen authentication enabled ignores tokens. The write is then
     // rejected with an error that both etcd's client and Keelson's retry.
     let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
-      if status == .userNameEmpty, mayIgnoreToken { return use(key) }
+      if status == .userNameEmpty, mayIgnoreToken { return writeGrantedKey(key) }
       if status != .ok, status.code != 14 {
         world.violations.append("a put of \(key), which is permitted, ends with \(status)")
       }
-      revoke(key)
+      revokePermission(key)
     }
   }
 
-  private func revoke(_ key: Bytes) {
+  private func revokePermission(_ key: Bytes) {
     let request = AuthRoleRevokePermissionRequest(role: "app", key: key)
     calls.call(.roleRevokePermission, request, as: Self.root) { [unowned self] status in
       guard status == .ok || status == .permissionNotGranted else {
-        return calls.pause(upTo: 50) { [unowned self] in revoke(key) }
+        return calls.runAfterRandomDelay(upTo: 50) { [unowned self] in revokePermission(key) }
       }
       revokedKeys.append(key)
       grantAndRevoke()
@@ -115,10 +115,10 @@ final class AccessScenario {
   }
 
   /// Reads or writes a key after its revocation was acknowledged, as the user or unauthenticated.
-  private func probe() {
-    let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.below(4)).first
-    let identity = key == nil || world.random.chance(Ratio(1, in: 4)) ? nil : Self.app
-    let isWrite = world.random.chance(Ratio(1, in: 2))
+  private func accessRevokedKey() {
+    let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.randomBelow(4)).first
+    let identity = key == nil || world.random.randomBool(Probability(1, in: 4)) ? nil : Self.app
+    let isWrite = world.random.randomBool(Probability(1, in: 2))
     let request: any ProtobufMessage =
       isWrite ? PutRequest(key: key ?? "key") : RangeRequest(key: key ?? "key")
     calls.call(isWrite ? .put : .range, request, as: identity) { [unowned self] status in
@@ -127,48 +127,48 @@ final class AccessScenario {
         let who = identity == nil ? "a client without a token" : "a user without the permission"
         world.violations.append("\(who) \(isWrite ? "writes" : "reads") \(key ?? "key")")
       }
-      calls.pause(upTo: 100) { [unowned self] in probe() }
+      calls.runAfterRandomDelay(upTo: 100) { [unowned self] in accessRevokedKey() }
     }
   }
 
   // MARK: - Locks
 
-  private func contend() {
+  private func contendForLock() {
     leaseCount += 1
-    let request = LeaseGrantRequest(ttl: Int64(2 + world.random.below(4)), id: leaseCount)
+    let request = LeaseGrantRequest(ttl: Int64(2 + world.random.randomBelow(4)), id: leaseCount)
     let expiry = world.queue.now + .seconds(request.ttl)
     calls.call(.leaseGrant, request, as: Self.app) { [unowned self] status in
-      guard status == .ok else { return contendLater() }
-      acquire(request.id, expiry: expiry)
+      guard status == .ok else { return scheduleLockContention() }
+      acquireLock(request.id, expiry: expiry)
     }
   }
 
-  private func contendLater() { calls.pause(upTo: 200) { [unowned self] in contend() } }
+  private func scheduleLockContention() { calls.runAfterRandomDelay(upTo: 200) { [unowned self] in contendForLock() } }
 
   /// Half of the calls that time out are repeated with the same lease, mostly at another member.
-  private func acquire(_ lease: Int64, expiry: Instant) {
-    let method: Method = world.random.chance(Ratio(1, in: 2)) ? .lock : .campaign
+  private func acquireLock(_ lease: Int64, expiry: Instant) {
+    let method: RPCMethod = world.random.randomBool(Probability(1, in: 2)) ? .lock : .campaign
     let request = LockRequest(name: Bytes(Self.queue), lease: lease)
     calls.call(method, request, as: Self.app) { [unowned self] status in
-      if status == .ok { return hold(lease, expiry: expiry) }
-      guard status.code == 14, world.random.chance(Ratio(1, in: 2)) else { return contendLater() }
-      acquire(lease, expiry: expiry)
+      if status == .ok { return holdLock(lease, expiry: expiry) }
+      guard status.code == 14, world.random.randomBool(Probability(1, in: 2)) else { return scheduleLockContention() }
+      acquireLock(lease, expiry: expiry)
     }
   }
 
   /// A client may rely on the lock until it unlocks, or until its lease could have expired.
-  private func hold(_ lease: Int64, expiry: Instant) {
+  private func holdLock(_ lease: Int64, expiry: Instant) {
     world.counters.lockGrants += 1
-    guard world.queue.now < expiry else { return contendLater() }
+    guard world.queue.now < expiry else { return scheduleLockContention() }
     if let holder, world.queue.now < holder.until {
       world.violations.append("the leases \(holder.lease) and \(lease) hold the lock at once")
     }
     holder = (lease, expiry)
-    if world.random.chance(Ratio(1, in: 10)) { return contendLater() }
-    calls.pause(upTo: 600) { [unowned self] in
+    if world.random.randomBool(Probability(1, in: 10)) { return scheduleLockContention() }
+    calls.runAfterRandomDelay(upTo: 600) { [unowned self] in
       if holder?.lease == lease { holder = nil }
       let request = UnlockRequest(key: Bytes("\(Self.queue)/\(String(lease, radix: 16))"))
-      calls.call(.unlock, request, as: Self.app) { [unowned self] _ in contendLater() }
+      calls.call(.unlock, request, as: Self.app) { [unowned self] _ in scheduleLockContention() }
     }
   }
 }

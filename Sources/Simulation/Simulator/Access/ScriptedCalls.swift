@@ -17,11 +17,11 @@ final class ScriptedCalls {
   }
 
   /// Runs `work` after a random time below this bound.
-  func pause(upTo milliseconds: Int, then work: @escaping () -> Void) {
-    after(.milliseconds(1 + world.random.below(milliseconds)), work)
+  func runAfterRandomDelay(upTo milliseconds: Int, then work: @escaping () -> Void) {
+    runAfter(.milliseconds(1 + world.random.randomBelow(milliseconds)), work)
   }
 
-  private func after(_ delay: Duration, _ work: @escaping () -> Void) {
+  private func runAfter(_ delay: Duration, _ work: @escaping () -> Void) {
     timerCount += 1
     timers[timerCount] = work
     world.queue.schedule(.script(timer: timerCount), after: delay)
@@ -29,21 +29,21 @@ final class ScriptedCalls {
 
   /// Makes a call, and cancels it after a random timeout. Code 14 is an unknown outcome.
   func call(
-    _ method: Method, _ request: some ProtobufMessage, as identity: ClientIdentity?,
+    _ method: RPCMethod, _ request: some ProtobufMessage, as identity: ClientIdentity?,
     then completion: @escaping (EtcdStatus) -> Void
   ) {
-    let connection = world.openConnection(.script, to: world.random.below(world.hosts.count))
+    let connection = world.openConnection(.script, to: world.random.randomBelow(world.hosts.count))
     let origin = world.nextOrigin(on: connection)
     completions[connection] = completion
     world.sendItem(.request(origin, method, identity, body: request.encoded), on: connection)
-    after(.milliseconds(100 + world.random.below(1_500))) { [unowned self] in
+    runAfter(.milliseconds(100 + world.random.randomBelow(1_500))) { [unowned self] in
       guard let completion = completions.removeValue(forKey: connection) else { return }
       world.sendItem(.closed(origin), on: connection)
       completion(.timedOut)
     }
   }
 
-  func fire(_ timer: Int) { timers.removeValue(forKey: timer)?() }
+  func fireTimer(_ timer: Int) { timers.removeValue(forKey: timer)?() }
 
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }

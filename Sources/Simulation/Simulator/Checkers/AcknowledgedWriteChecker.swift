@@ -5,7 +5,7 @@ public import EtcdAPI
 /// acknowledged change.
 public enum AcknowledgedWriteChecker {
   /// `end` is a final read of all keys.
-  public static func check(_ operations: [Operation], end: RangeResponse) -> [String] {
+  public static func check(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0
     var newest: [Bytes: Int64] = [:]
@@ -16,7 +16,7 @@ public enum AcknowledgedWriteChecker {
       if response.revision > revision {
         violations.append("the store ends at \(revision), without \(operation)")
       }
-      for key in putKeys(operation.request, response) {
+      for key in writtenKeys(operation.request, response) {
         newest[key] = max(newest[key] ?? 0, response.revision)
       }
     }
@@ -29,7 +29,7 @@ public enum AcknowledgedWriteChecker {
   }
 
   /// Returns the keys that a completed request put.
-  private static func putKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
+  private static func writtenKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
   {
     switch (request, response) {
     case (.put(let put), _): return [put.key]

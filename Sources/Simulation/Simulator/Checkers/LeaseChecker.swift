@@ -17,25 +17,25 @@ public struct LeaseChecker: Sendable {
   public init() {}
 
   /// Records a successful grant. `startedAt` is when it was requested.
-  public mutating func granted(_ id: Int64, seconds: Int64, startedAt: Instant) {
+  public mutating func recordGrant(_ id: Int64, seconds: Int64, startedAt: Instant) {
     let until = startedAt + .seconds(seconds)
     records[id] = LeaseRecord(seconds: seconds, until: until, revokedFrom: records[id]?.revokedFrom)
   }
 
-  public mutating func renewed(_ id: Int64, startedAt: Instant) {
+  public mutating func recordRenewal(_ id: Int64, startedAt: Instant) {
     guard let record = records[id] else { return }
     records[id]?.until = max(record.until, startedAt + .seconds(record.seconds))
   }
 
   /// Records a revocation request, regardless of its outcome.
-  public mutating func revoked(_ id: Int64, startedAt: Instant) {
+  public mutating func recordRevocation(_ id: Int64, startedAt: Instant) {
     guard let record = records[id] else { return }
     records[id]?.revokedFrom = min(record.revokedFrom ?? startedAt, startedAt)
   }
 
   /// Records that a client saw the lease end: one of its keys was deleted, or the store does not
   /// know it.
-  public mutating func observedExpired(_ id: Int64, at instant: Instant) {
+  public mutating func recordExpiry(_ id: Int64, at instant: Instant) {
     guard let record = records[id], instant < record.until else { return }
     if let revokedFrom = record.revokedFrom, instant >= revokedFrom { return }
     violations.append(

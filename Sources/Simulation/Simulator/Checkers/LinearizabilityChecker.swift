@@ -20,7 +20,7 @@ public struct LinearizabilityChecker {
   /// The total number of revisions to try before giving up.
   public static let stepsMax = 20_000
 
-  private let operations: [Operation]
+  private let operations: [ClientOperation]
   private let times: RevisionTimeline
   /// The acknowledged write that created each revision.
   private var producers: [Int64: Int] = [:]
@@ -39,8 +39,8 @@ public struct LinearizabilityChecker {
 
   public static func check(_ history: ClientHistory) -> Result {
     var checker = LinearizabilityChecker(history)
-    checker.checkRealTime()
-    if checker.result.violations.isEmpty { checker.search() }
+    checker.checkRealTimeOrder()
+    if checker.result.violations.isEmpty { checker.searchForLinearization() }
     return checker.result
   }
 
@@ -51,17 +51,17 @@ public struct LinearizabilityChecker {
       switch operation.outcome {
       case .unknown: if operation.mayCreateRevision { unknown.append(index) }
       case .refused: continue
-      case .answered(let response, _): classify(index, response)
+      case .answered(let response, _): classifyOperation(index, response)
       }
     }
     for watch in history.watches {
       for delivery in watch.runs.flatMap(\.deliveries) {
-        for event in delivery.events { addEvidence(event) }
+        for event in delivery.events { recordObservedEvent(event) }
       }
     }
   }
 
-  private mutating func classify(_ index: Int, _ response: SimulatedResponse) {
+  private mutating func classifyOperation(_ index: Int, _ response: SimulatedResponse) {
     let revision = response.revision
     last = max(last, revision)
     switch (operations[index].request, response) {
@@ -95,7 +95,7 @@ public struct LinearizabilityChecker {
     }
   }
 
-  private mutating func addEvidence(_ event: Event) {
+  private mutating func recordObservedEvent(_ event: Event) {
     guard let kv = event.kv else { return }
     evidence[kv.modRevision, default: []].append((kv.key, event.type == .put ? kv.value : nil))
     last = max(last, kv.modRevision)
@@ -105,10 +105,10 @@ public struct LinearizabilityChecker {
 
   /// Checks that each response reflects all revisions acknowledged before its operation started,
   /// and that a write has a later revision.
-  private mutating func checkRealTime() {
+  private mutating func checkRealTimeOrder() {
     for operation in operations where operation.isLinearizable {
       guard case .answered(let response, _) = operation.outcome else { continue }
-      let floor = times.floor(at: operation.startedAt)
+      let floor = times.highestKnownRevision(at: operation.startedAt)
       if response.revision < floor || (response.createdRevision && response.revision == floor) {
         result.violations.append(
           "stale: revision \(floor) was known when this began: \(operation)")
@@ -118,24 +118,24 @@ public struct LinearizabilityChecker {
 
   // MARK: - Search
 
-  private struct Choice {
+  private struct ChoicePoint {
     let revision: Int64
     let state: ModelStore
     let used: Set<Int>
-    var candidates: [Candidate]
+    var candidates: [CandidateWrite]
   }
 
-  private enum Candidate {
+  private enum CandidateWrite {
     case operation(Int)
     case leaseEnd(Int64)
   }
 
-  private mutating func search() {
+  private mutating func searchForLinearization() {
     var state = ModelStore()
     var used: Set<Int> = []
-    var choices: [Choice] = []
+    var choices: [ChoicePoint] = []
     var deepest: (revision: Int64, reason: String) = (0, "")
-    if let reason = readMismatch(state) {
+    if let reason = firstReadMismatch(state) {
       result.violations.append(reason)
       return
     }
@@ -146,8 +146,8 @@ public struct LinearizabilityChecker {
         return
       }
       let revision = state.revision + 1
-      var failure = advance(&state, used: &used, choices: &choices)
-      if failure == nil { failure = readMismatch(state) }
+      var failure = applyNextRevision(&state, used: &used, choices: &choices)
+      if failure == nil { failure = firstReadMismatch(state) }
       guard let failure else { continue }
       if revision >= deepest.revision { deepest = (revision, failure) }
       guard backtrack(&state, &used, &choices) else {
@@ -161,21 +161,21 @@ public struct LinearizabilityChecker {
   }
 
   /// Applies the next revision, using its known write or else the first candidate.
-  private mutating func advance(
-    _ state: inout ModelStore, used: inout Set<Int>, choices: inout [Choice]
+  private mutating func applyNextRevision(
+    _ state: inout ModelStore, used: inout Set<Int>, choices: inout [ChoicePoint]
   ) -> String? {
     let revision = state.revision + 1
     if let known = producers[revision] { return apply(.operation(known), &state) }
     let candidates = candidates(for: revision, state, used)
     guard !candidates.isEmpty else { return "nobody made revision \(revision)" }
     choices.append(
-      Choice(revision: revision, state: state, used: used, candidates: candidates.reversed()))
+      ChoicePoint(revision: revision, state: state, used: used, candidates: candidates.reversed()))
     return applyNextCandidate(&state, &used, &choices)
   }
 
   /// Applies the next candidate of the newest choice.
   private mutating func applyNextCandidate(
-    _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
+    _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]
   ) -> String? {
     guard let candidate = choices[choices.count - 1].candidates.popLast() else {
       return "nobody else made revision \(state.revision + 1)"
@@ -187,7 +187,7 @@ public struct LinearizabilityChecker {
   /// Returns to the newest choice with a remaining candidate and applies it. Returns false if there
   /// is none.
   private mutating func backtrack(
-    _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
+    _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]
   ) -> Bool {
     while let choice = choices.last {
       result.steps += 1
@@ -197,7 +197,7 @@ public struct LinearizabilityChecker {
       }
       state = choice.state
       used = choice.used
-      if applyNextCandidate(&state, &used, &choices) == nil, readMismatch(state) == nil {
+      if applyNextCandidate(&state, &used, &choices) == nil, firstReadMismatch(state) == nil {
         return true
       }
     }
@@ -206,8 +206,8 @@ public struct LinearizabilityChecker {
 
   private func candidates(
     for revision: Int64, _ state: ModelStore, _ used: Set<Int>
-  ) -> [Candidate] {
-    var list: [Candidate] = []
+  ) -> [CandidateWrite] {
+    var list: [CandidateWrite] = []
     // A revocation acknowledged at this revision either created it, or came later and found no keys
     // on the lease.
     for index in revocations[revision] ?? [] {
@@ -215,36 +215,36 @@ public struct LinearizabilityChecker {
         state.leases.contains(request.id)
       else { continue }
       var trial = state
-      if agrees(trial.endLease(request.id), at: revision) { list.append(.operation(index)) }
+      if matchesObservedEvents(trial.endLease(request.id), at: revision) { list.append(.operation(index)) }
     }
     for index in unknown where !used.contains(index) {
       let operation = operations[index]
-      guard times.floor(at: operation.startedAt) < revision else { continue }
+      guard times.highestKnownRevision(at: operation.startedAt) < revision else { continue }
       var trial = state
       let events = trial.apply(operation.request).events
-      if trial.revision == revision, isPossible(events, at: revision) {
+      if trial.revision == revision, areAllowedByReads(events, at: revision) {
         list.append(.operation(index))
       }
     }
     for lease in state.leases {
       var trial = state
-      if isPossible(trial.endLease(lease), at: revision) { list.append(.leaseEnd(lease)) }
+      if areAllowedByReads(trial.endLease(lease), at: revision) { list.append(.leaseEnd(lease)) }
     }
     return list
   }
 
   /// Whether reads allow these events. A hung disk leaves many writes without a response, and
   /// rejecting them early keeps the search within its bound.
-  private func isPossible(_ events: [Event], at revision: Int64) -> Bool {
+  private func areAllowedByReads(_ events: [Event], at revision: Int64) -> Bool {
     let put = Set(events.filter { $0.type == .put }.compactMap(\.kv?.key))
     let changesStableKey = events.compactMap(\.kv?.key).contains { key in
       unchangedUntil[key]?.contains { $0.key < revision && revision <= $0.value } == true
     }
     return put.isSuperset(of: putKeys[revision] ?? []) && !changesStableKey
-      && agrees(events, at: revision)
+      && matchesObservedEvents(events, at: revision)
   }
 
-  private func agrees(_ events: [Event], at revision: Int64) -> Bool {
+  private func matchesObservedEvents(_ events: [Event], at revision: Int64) -> Bool {
     (evidence[revision] ?? []).allSatisfy { seen in
       events.contains { event in
         event.kv?.key == seen.key && (event.type == .put ? event.kv?.value : nil) == seen.value
@@ -252,7 +252,7 @@ public struct LinearizabilityChecker {
     }
   }
 
-  private mutating func apply(_ candidate: Candidate, _ state: inout ModelStore) -> String? {
+  private mutating func apply(_ candidate: CandidateWrite, _ state: inout ModelStore) -> String? {
     let revision = state.revision + 1
     switch candidate {
     case .leaseEnd(let lease):
@@ -265,7 +265,7 @@ public struct LinearizabilityChecker {
       let (response, events) = state.apply(operation.request)
       guard state.revision == revision else { return "this changes nothing: \(operation)" }
       result.events[revision] = events
-      guard agrees(events, at: revision) else {
+      guard matchesObservedEvents(events, at: revision) else {
         return "revision \(revision) was seen to be something else: \(operation)"
       }
       guard case .answered(let actual, _) = operation.outcome, let response else { return nil }
@@ -275,7 +275,7 @@ public struct LinearizabilityChecker {
   }
 
   /// Checks the responses at this revision against the state, and describes the first mismatch.
-  private func readMismatch(_ state: ModelStore) -> String? {
+  private func firstReadMismatch(_ state: ModelStore) -> String? {
     for index in readers[state.revision] ?? [] {
       let operation = operations[index]
       var trial = state
@@ -296,7 +296,7 @@ public struct LinearizabilityChecker {
   }
 }
 
-extension Operation {
+extension ClientOperation {
   var mayCreateRevision: Bool {
     switch request {
     case .put, .deleteRange, .transaction, .leaseRevoke: true
@@ -345,7 +345,7 @@ struct RevisionTimeline {
   }
 
   /// The greatest revision known before `instant`.
-  func floor(at instant: Instant) -> Int64 {
+  func highestKnownRevision(at instant: Instant) -> Int64 {
     var low = 0
     var high = points.count
     while low < high {

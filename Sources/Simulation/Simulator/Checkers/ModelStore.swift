@@ -16,14 +16,14 @@ struct ModelStore {
     switch request {
     case .put(let put): response = .put(pending.put(put))
     case .deleteRange(let delete): response = .deleteRange(pending.delete(delete))
-    case .transaction(let txn): response = .transaction(pending.transaction(txn))
+    case .transaction(let txn): response = .transaction(pending.applyTxn(txn))
     case .leaseRevoke(let revoke):
       pending.endLease(revoke.id)
       response = nil
     case .range(let range): response = .range(pending.range(range))
     case .compact, .leaseGrant, .leaseTimeToLive: response = nil
     }
-    finish(pending)
+    commit(pending)
     return (response, pending.events)
   }
 
@@ -31,14 +31,14 @@ struct ModelStore {
   mutating func endLease(_ id: Int64) -> [Event] {
     var pending = Transaction(keys: keys, main: revision + 1)
     pending.endLease(id)
-    finish(pending)
+    commit(pending)
     return pending.events
   }
 
   /// The IDs of the leases that have keys, in ascending order.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
 
-  private mutating func finish(_ pending: Transaction) {
+  private mutating func commit(_ pending: Transaction) {
     guard !pending.events.isEmpty else { return }
     keys = pending.keys
     revision += 1
@@ -61,13 +61,13 @@ struct ModelStore {
       self.main = main
     }
 
-    private func sorted(_ start: Bytes, _ end: Bytes) -> [KeyValue] {
+    private func sortedKeyValues(_ start: Bytes, _ end: Bytes) -> [KeyValue] {
       keys.values.filter { ModelStore.isKey($0.key, within: start, end) }
         .sorted { $0.key < $1.key }
     }
 
     func range(_ request: RangeRequest) -> RangeResponse {
-      let found = sorted(request.key, request.rangeEnd)
+      let found = sortedKeyValues(request.key, request.rangeEnd)
       var response = RangeResponse(count: Int64(found.count))
       if request.countOnly { return response }
       let limit = request.limit > 0 ? Int(request.limit) : found.count
@@ -91,7 +91,7 @@ struct ModelStore {
     }
 
     mutating func delete(_ request: DeleteRangeRequest) -> DeleteRangeResponse {
-      let found = sorted(request.key, request.rangeEnd)
+      let found = sortedKeyValues(request.key, request.rangeEnd)
       for kv in found { remove(kv) }
       return DeleteRangeResponse(
         deleted: Int64(found.count), prevKvs: request.prevKv ? found : [])
@@ -109,8 +109,8 @@ struct ModelStore {
         Event(type: .delete, kv: KeyValue(key: kv.key, modRevision: main), prevKv: kv))
     }
 
-    mutating func transaction(_ request: TxnRequest) -> TxnResponse {
-      let succeeded = request.compare.allSatisfy(holds)
+    mutating func applyTxn(_ request: TxnRequest) -> TxnResponse {
+      let succeeded = request.compare.allSatisfy(isSatisfied)
       var response = TxnResponse(succeeded: succeeded)
       for operation in succeeded ? request.success : request.failure {
         switch operation.request {
@@ -124,20 +124,20 @@ struct ModelStore {
       return response
     }
 
-    private func holds(_ compare: Compare) -> Bool {
+    private func isSatisfied(_ compare: Compare) -> Bool {
       let kv = keys[compare.key]
       switch compare.targetUnion {
-      case .version(let value): return holds(compare.result, kv?.version ?? 0, value)
-      case .createRevision(let value): return holds(compare.result, kv?.createRevision ?? 0, value)
-      case .modRevision(let value): return holds(compare.result, kv?.modRevision ?? 0, value)
-      case .lease(let value): return holds(compare.result, kv?.lease ?? 0, value)
+      case .version(let value): return isSatisfied(compare.result, kv?.version ?? 0, value)
+      case .createRevision(let value): return isSatisfied(compare.result, kv?.createRevision ?? 0, value)
+      case .modRevision(let value): return isSatisfied(compare.result, kv?.modRevision ?? 0, value)
+      case .lease(let value): return isSatisfied(compare.result, kv?.lease ?? 0, value)
       // As in etcd, a value comparison on a missing key fails.
-      case .value(let value): return kv.map { holds(compare.result, $0.value, value) } ?? false
+      case .value(let value): return kv.map { isSatisfied(compare.result, $0.value, value) } ?? false
       case nil: preconditionFailure("the workload names what it compares")
       }
     }
 
-    private func holds<Value: Comparable>(
+    private func isSatisfied<Value: Comparable>(
       _ result: Compare.CompareResult, _ found: Value, _ expected: Value
     ) -> Bool {
       switch result {

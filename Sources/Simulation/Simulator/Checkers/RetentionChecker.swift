@@ -20,13 +20,13 @@ public struct RetentionChecker: Sendable {
     return retention * 2 + retention / 10 + .seconds(2)
   }
 
-  public mutating func recordRequest(_ revision: Int64) {
+  public mutating func recordCompactionRequest(_ revision: Int64) {
     requestedRevisions.insert(revision)
   }
 
   /// Checks that a member may have compacted up to a revision, which is 0 if it has not compacted.
   /// `creationTimes` has the creation time of each revision.
-  public mutating func compacted(
+  public mutating func checkCompaction(
     through revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {
     guard revision > compactedRevision else { return }

@@ -2,9 +2,9 @@ public import Base
 
 /// Checks that members have the same state at the same revision, like etcd's corruption check, for
 /// every revision at which two members were sampled.
-public struct StateChecker: Sendable {
+public struct StateHashChecker: Sendable {
   /// A hash of the history between a compaction and a revision.
-  public struct Sample: Equatable, Sendable {
+  public struct HashSample: Equatable, Sendable {
     public let member: NodeID
     public let compactRevision: Int64
     public let revision: Int64
@@ -19,11 +19,11 @@ public struct StateChecker: Sendable {
   }
 
   public private(set) var violations: [String] = []
-  private var first: [[Int64]: Sample] = [:]
+  private var first: [[Int64]: HashSample] = [:]
 
   public init() {}
 
-  public mutating func add(_ sample: Sample) {
+  public mutating func add(_ sample: HashSample) {
     let key = [sample.compactRevision, sample.revision]
     guard let known = first[key] else {
       first[key] = sample

@@ -14,15 +14,15 @@ public enum WatchChecker {
     watches.enumerated().flatMap { number, watch in
       watch.runs.enumerated().compactMap { position, run in
         let end = position + 1 < watch.runs.count ? nil : last
-        return problem(in: run, of: watch.request, events: events, last: end)
+        return violation(in: run, of: watch.request, events: events, last: end)
           .map { "watcher \(number), run from \(run.start): \($0)" }
       }
     }
   }
 
   /// A run that ended with a compaction may lack its last events, but must have no gaps.
-  private static func problem(
-    in run: WatchRecord.Run, of request: WatchCreateRequest, events: [Int64: [Event]],
+  private static func violation(
+    in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest, events: [Int64: [Event]],
     last: Int64?
   ) -> String? {
     var reached = run.start - 1
@@ -44,7 +44,7 @@ public enum WatchChecker {
       }
       reached = end
     }
-    let expectedEvents = expected(from: run.start, through: last ?? reached, request, events)
+    let expectedEvents = modelEvents(from: run.start, through: last ?? reached, request, events)
     let found = seen.map { normalized($0, request) }
     guard found != expectedEvents else { return nil }
     let mismatchIndex = zip(found, expectedEvents).prefix { $0 == $1 }.count
@@ -54,7 +54,7 @@ public enum WatchChecker {
     return "event \(mismatchIndex) is \(actualText), should be \(expectedText)"
   }
 
-  private static func expected(
+  private static func modelEvents(
     from start: Int64, through last: Int64, _ request: WatchCreateRequest,
     _ events: [Int64: [Event]]
   ) -> [Event] {

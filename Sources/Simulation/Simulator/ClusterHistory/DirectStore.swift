@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 
 /// A real key space without Raft or a network, which serves ranges, transactions and watches.
-final class DirectStore {
+final class InProcessStore {
   var now = WallTime(milliseconds: 0)
   private var space = KeySpace()
   /// The watches by stream number; nil for a closed stream.
@@ -28,7 +28,7 @@ final class DirectStore {
       request.limit = min(request.limit, 2)
       var buffer = ByteBuffer()
       do {
-        try space.range(request, identity: nil, header: ResponseHeader(), into: &buffer)
+        try space.writeRangeResponse(request, identity: nil, header: ResponseHeader(), into: &buffer)
       } catch {
         return .rejected(error.status)
       }
@@ -38,7 +38,7 @@ final class DirectStore {
   }
 
   func perform(_ effect: StoreEffect, for client: Int) {
-    func streams(_ id: StoreWatchID) -> [Int] {
+    func streamIndices(_ id: StoreWatchID) -> [Int] {
       watches.indices.filter { watches[$0]?.client == client && watches[$0]?.id == id }
     }
     switch effect {
@@ -49,8 +49,8 @@ final class DirectStore {
       watches.append((client, id))
       send(WatchRequest(requestUnion: .create(request)), on: watches.count - 1)
     case .requestProgress(let id):
-      for stream in streams(id) { send(WatchRequest(requestUnion: .progress(.init())), on: stream) }
-    case .cancelWatch(let id): streams(id).forEach(close)
+      for stream in streamIndices(id) { send(WatchRequest(requestUnion: .progress(.init())), on: stream) }
+    case .cancelWatch(let id): streamIndices(id).forEach(close)
     }
   }
 
@@ -60,8 +60,8 @@ final class DirectStore {
   }
 
   /// Removes and returns what has been sent to a client.
-  func events(for client: Int) -> [StoreEvent] {
-    while space.pumpWatches(
+  func takeEvents(for client: Int) -> [StoreEvent] {
+    while space.deliverWatchEvents(
       bytesMax: 1 << 20, now: instant, progressPeriod: .seconds(600), header: ResponseHeader(),
       into: &output)
     {}
@@ -72,7 +72,7 @@ final class DirectStore {
         !response.created
       else { continue }
       let revision = response.events.last?.kv?.modRevision ?? response.header?.revision ?? 0
-      let delivery: StoreDelivery =
+      let delivery: StoreWatchDelivery =
         response.canceled
         ? .compacted(oldest: response.compactRevision)
         : .events(revision: revision, response.events)
@@ -83,7 +83,7 @@ final class DirectStore {
   }
 
   private func send(_ request: WatchRequest, on stream: Int) {
-    space.watch(
+    space.handleWatchRequest(
       stream: UInt64(stream), request: request, identity: nil, now: instant,
       header: ResponseHeader(), into: &output)
   }

@@ -23,25 +23,25 @@ public enum HistorySimulation {
     var random = PRNG(seed: seed)
     // In other runs, the first recorder only crashes. No recorder may then have a gap at the end.
     let allowsGaps = seed % 2 == 0
-    let world = HistoryWorld(bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
+    let world = HistorySimulationWorld(bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
     for _ in 0..<150 {
-      let host = world.hosts[random.below(world.hosts.count)]
-      switch random.below(24) {
+      let host = world.hosts[random.randomBelow(world.hosts.count)]
+      switch random.randomBelow(24) {
       case 0..<9: world.writeObject()
       case 9, 10: world.crash(host)
-      case 11: host.disk.operationsBeforeCrash = random.below(12)
+      case 11: host.disk.operationsBeforeCrash = random.randomBelow(12)
       case 12: host.disk.syncsToFail = 1
       case 13:
         if !allowsGaps { _ = world.request("changes?limit=1", of: world.hosts[0]) }
-        world.store.compact(keeping: Int64(random.below(3)))
+        world.store.compact(keeping: Int64(random.randomBelow(3)))
       case 14 where allowsGaps || host !== world.hosts[0]:
         world.crash(host)
-        if random.chance(Ratio(1, in: 2)) { host.disk = SimulatedDisk(random: random.fork()) }
-        if allowsGaps, random.chance(Ratio(1, in: 3)) { world.corruptFile(of: host) }
-      default: for _ in 0...random.below(8) { world.step(host) }
+        if random.randomBool(Probability(1, in: 2)) { host.disk = SimulatedDisk(random: random.fork()) }
+        if allowsGaps, random.randomBool(Probability(1, in: 3)) { world.corruptFile(of: host) }
+      default: for _ in 0...random.randomBelow(8) { world.step(host) }
       }
     }
-    world.heal()
+    world.endFaults()
     for (number, host) in world.hosts.enumerated() {
       world.crash(host)
       if let violation = check(host, in: world, allowsGaps: allowsGaps) {
@@ -51,7 +51,7 @@ public enum HistorySimulation {
     return world.report
   }
 
-  private static func check(_ host: HistoryWorld.Host, in world: HistoryWorld, allowsGaps: Bool)
+  private static func check(_ host: HistorySimulationWorld.Host, in world: HistorySimulationWorld, allowsGaps: Bool)
     -> String?
   {
     var expected: [String: JSONValue] = [:]

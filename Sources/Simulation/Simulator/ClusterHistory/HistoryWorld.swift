@@ -8,7 +8,7 @@ import Objects
 import ReconcilerKit
 
 /// The store, the recorders and the user of a `HistorySimulation`.
-final class HistoryWorld {
+final class HistorySimulationWorld {
   final class Host {
     var disk: SimulatedDisk
     /// The number of the process's connection to the store.
@@ -21,7 +21,7 @@ final class HistoryWorld {
     init(disk: SimulatedDisk) { self.disk = disk }
   }
 
-  let store = DirectStore()
+  let store = InProcessStore()
   let hosts: [Host]
   var report = HistorySimulation.Report()
   /// The user's changes, in order; a nil spec is a deletion.
@@ -38,8 +38,8 @@ final class HistoryWorld {
     (settings.bytesMax, settings.peerCount) = (bytesMax, hosts.count - 1)
   }
 
-  private var now: Moment {
-    Moment(
+  private var now: ClockReading {
+    ClockReading(
       instant: Instant(nanoseconds: milliseconds * 1_000_000),
       wall: WallTime(milliseconds: 1_790_000_000_000 + milliseconds))
   }
@@ -47,12 +47,12 @@ final class HistoryWorld {
   /// Creates, changes or deletes an object. There are few specs, so some writes change only the
   /// status, and others return to an earlier value.
   func writeObject() {
-    let (name, user) = ("s\(random.below(6))", "user-\(random.below(3))")
+    let (name, user) = ("s\(random.randomBelow(6))", "user-\(random.randomBelow(3))")
     let key = Bytes("/registry/services/default/\(name)")
     var spec: JSONValue?
     var operation = RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))
-    if random.chance(Ratio(4, in: 5)) {
-      spec = ["externalName": .string("v\(random.below(3))")]
+    if random.randomBool(Probability(4, in: 5)) {
+      spec = ["externalName": .string("v\(random.randomBelow(3))")]
       let object: JSONValue = [
         "metadata": ["name": .string(name)], "spec": spec ?? .null,
         "status": .number(store.revision),
@@ -74,10 +74,10 @@ final class HistoryWorld {
       host.client = number
       host.recorder = HistoryRecorder(
         settings, disk: host.disk, secret: Bytes("\(number)"), entropy: random.next(), at: now
-      ) { UInt64($0.text).map(SimulatedKey.init) }
+      ) { UInt64($0.text).map(SimulatedEncryptionKey.init) }
     }
     let events =
-      store.events(for: host.client).map(HistoryRecorder.Event.store)
+      store.takeEvents(for: host.client).map(HistoryRecorder.Event.store)
       + exchange(&host.inbox, with: [])
     let effects = host.recorder?.step(events, at: now) ?? []
     guard host.disk.operationsBeforeCrash ?? 0 >= 0 else { return crash(host) }
@@ -97,7 +97,7 @@ final class HistoryWorld {
   }
 
   func crash(_ host: Host) {
-    if random.chance(Ratio(1, in: 2)) { host.disk.crash() } else { host.disk.endProcess() }
+    if random.randomBool(Probability(1, in: 2)) { host.disk.crash() } else { host.disk.endProcess() }
     store.disconnect(host.client)
     (host.recorder, host.inbox, host.client) = (nil, [], 0)
     for (_, handler) in exchange(&host.handlers, with: [:]).sorted(by: { $0.key < $1.key }) {
@@ -108,13 +108,13 @@ final class HistoryWorld {
 
   func corruptFile(of host: Host) {
     guard let names = try? host.disk.list(nil), !names.isEmpty else { return }
-    let file = FilePath(names[random.below(names.count)])
+    let file = FilePath(names[random.randomBelow(names.count)])
     guard let size = try? host.disk.size(file), size > 0 else { return }
-    try? host.disk.perform([.write(file, offset: random.below(size), "?"), .sync(file)])
+    try? host.disk.perform([.write(file, offset: random.randomBelow(size), "?"), .sync(file)])
   }
 
   /// Ends the faults, and gives the recorders time to fill their gaps.
-  func heal() {
+  func endFaults() {
     for host in hosts { (host.disk.operationsBeforeCrash, host.disk.syncsToFail) = (nil, 0) }
     for _ in 0..<400 { hosts.forEach(step) }
   }

@@ -10,14 +10,14 @@ protocol ClusterScenario {
   /// Checkers that run on every revision, in addition to those of all scenarios.
   var checkers: [any HistoryChecker] { get }
   /// Events that must occur in every run, so that a scenario cannot pass by doing nothing.
-  var milestones: [Milestone] { get }
+  var milestones: [RequiredEvent] { get }
   /// Returns the differences from the expected end state. Once the user is done and the result is
   /// empty, it must stay empty, with no further reads or writes.
-  func differences(in cluster: ControlCluster) -> [String]
+  func differences(in cluster: SimulatedControlPlane) -> [String]
 }
 
 /// An event that must occur at some revision of a run.
-struct Milestone {
+struct RequiredEvent {
   /// The name used in reports, such as `a pod is evicted`.
   let name: String
   let isReached: (ObservedRevision.Change) -> Bool

@@ -1,61 +1,61 @@
 import Base
 import StoreServerCore
 
-extension ControlCluster {
+extension SimulatedControlPlane {
   func injectFault() {
     guard !isFaultFree, !plan.faults.isEmpty else { return }
     counters.faults += 1
-    inject(plan.faults[world.random.below(plan.faults.count)])
-    schedule(.fault, after: .milliseconds(world.random.below(2 * plan.pauseBetweenFaults)))
+    inject(plan.faults[world.random.randomBelow(plan.faults.count)])
+    schedule(.fault, after: .milliseconds(world.random.randomBelow(2 * plan.pauseBetweenFaults)))
   }
 
-  private func inject(_ fault: ControlPlan.Fault) {
-    let process = processes[world.random.below(processes.count)]
-    let node = nodes[world.random.below(nodes.count)]
+  private func inject(_ fault: ControlPlaneFaultPlan.Fault) {
+    let process = processes[world.random.randomBelow(processes.count)]
+    let node = nodes[world.random.randomBelow(nodes.count)]
     logEvent("fault", "\(fault)", [["process", "\(process.number)"], ["node", node.name]])
     switch fault {
     case .killProcess: process.kill(in: self)
-    case .killBehindWrites: process.writesBeforeKill = world.random.below(5)
-    case .pauseProcess: pause(process.number)
-    case .pauseBehindWrites: process.writesBeforePause = world.random.below(5)
+    case .killBehindWrites: process.writesBeforeKill = world.random.randomBelow(5)
+    case .pauseProcess: pauseProcess(process.number)
+    case .pauseBehindWrites: process.writesBeforePause = world.random.randomBelow(5)
     case .stopProcess: process.stopGracefully(in: self)
     case .breakConnections:
       process.client?.breakConnections()
       node.breakConnection()
     case .stallConnections:
-      process.client?.stall(for: .milliseconds(500 + world.random.below(15_000)))
+      process.client?.stall(for: .milliseconds(500 + world.random.randomBelow(15_000)))
     case .laggardTakesOver:
       // The process wins an election before it has observed the pods that its predecessor created.
       process.client?.laggingKeyPrefix = "/registry/pods/"
       for other in processes where other !== process {
-        other.writesBeforeKill = 2 + world.random.below(5)
+        other.writesBeforeKill = 2 + world.random.randomBelow(5)
       }
     case .handOver:
       for host in world.hosts { world.deliver(host, .transferLeadership) }
-    case .storeCrash: world.crash(world.random.below(world.hosts.count))
+    case .storeCrash: world.crashMember(world.random.randomBelow(world.hosts.count))
     case .compaction: compact()
     case .nodeReboots: node.reboot(in: self)
     case .agentKilled: node.killAgent(in: self)
     case .agentPaused:
       node.pause()
-      schedule(.nodeResume(node.number), after: .milliseconds(500 + world.random.below(20_000)))
-    case .nodeSlow: node.slowDown(for: .milliseconds(1_000 + world.random.below(5_000)))
+      schedule(.nodeResume(node.number), after: .milliseconds(500 + world.random.randomBelow(20_000)))
+    case .nodeSlow: node.slowDown(for: .milliseconds(1_000 + world.random.randomBelow(5_000)))
     case .supervisorKilled: node.killSupervisor(in: self)
     }
   }
 
   /// Compacts up to about the observer's revision, which no watch may depend on.
   private func compact() {
-    let revision = observer.revision - Int64(world.random.below(5))
+    let revision = observer.revision - Int64(world.random.randomBelow(5))
     guard revision > 1 else { return }
     world.compact(at: revision)
     counters.compactions += 1
   }
 
   /// Ends the faults: starts stopped processes and resumes paused ones.
-  func heal() {
+  func endFaults() {
     stopFaults()
-    world.heal()
+    world.endFaults()
     for process in processes {
       process.writesBeforeKill = nil
       process.writesBeforePause = nil

@@ -9,11 +9,11 @@ import Reconcilers
 /// A simulated control plane on the world's store: processes with real components and reconcilers,
 /// hollow nodes with the real agent, a user, and an observer that passes every revision to the
 /// checkers.
-final class ControlCluster {
+final class SimulatedControlPlane {
   enum ScheduledEvent {
     case start(process: Int)
     case tick(process: Int, incarnation: Int)
-    case usage(process: Int, incarnation: Int, PlanTicket, UsageResponse.Outcome)
+    case usage(process: Int, incarnation: Int, WaitingPlanTicket, UsageResponse.Outcome)
     case resume(process: Int)
     case nodeStart(Int)
     case nodeTick(Int)
@@ -24,30 +24,30 @@ final class ControlCluster {
   }
 
   unowned let world: SimulationWorld
-  let plan: ControlPlan
+  let plan: ControlPlaneFaultPlan
   private(set) var processes: [SimulatedProcess] = []
   private(set) var nodes: [SimulatedNode] = []
   private let scenario: any ClusterScenario
   /// The milestones that no revision has reached yet.
-  private var milestones: [Milestone]
+  private var milestones: [RequiredEvent]
   let user: SimulatedUser
-  var observer = Observer()
+  var observer = StoreHistoryObserver()
   var txnTracker = TxnTracker()
   var podNames: [String: String] = [:]
-  var counters = ControlSimulation.Counters()
+  var counters = ControlPlaneSimulation.Counters()
   private var observerClients: [SimulatedClient] = []
   private var checkers: [any HistoryChecker] = [
-    SurgeChecker(), AvailabilityChecker(), DecisionChecker(), DesiredNodeChecker(),
-    CollectionChecker(), FinalizerChecker(), EvictionChecker(), ObjectChecker(),
+    SurgeChecker(), AvailabilityChecker(), DuplicateCreationChecker(), DesiredNodeChecker(),
+    SingleChangePerCollectionChecker(), FinalizerChecker(), EvictionChecker(), ObjectInvariantChecker(),
     LeadershipChecker(),
   ]
-  private var identities = IdentityChecker()
+  private var identities = PodNameUniquenessChecker()
   private(set) var isFaultFree = false
   /// Receives human-readable log lines, if set.
   private let log: ((String) -> Void)?
 
   init(
-    world: SimulationWorld, plan: ControlPlan, scenario: any ClusterScenario, random: inout PRNG,
+    world: SimulationWorld, plan: ControlPlaneFaultPlan, scenario: any ClusterScenario, random: inout PRNG,
     log: ((String) -> Void)?
   ) {
     self.world = world
@@ -98,12 +98,12 @@ final class ControlCluster {
   // MARK: - The run
 
   func start() {
-    observe()
+    startObserverWatches()
     for number in processes.indices {
-      schedule(.start(process: number), after: .milliseconds(500 + world.random.below(1_500)))
+      schedule(.start(process: number), after: .milliseconds(500 + world.random.randomBelow(1_500)))
     }
     for number in nodes.indices {
-      schedule(.nodeStart(number), after: .milliseconds(500 + world.random.below(3_000)))
+      schedule(.nodeStart(number), after: .milliseconds(500 + world.random.randomBelow(3_000)))
     }
     user.start(in: self)
     schedule(.fault, after: .milliseconds(3_000))
@@ -128,9 +128,9 @@ final class ControlCluster {
     case .nodeStart(let number): nodes[number].start(in: self)
     case .nodeTick(let number): nodes[number].tick(in: self)
     case .nodeResume(let number): nodes[number].resume(in: self)
-    case .user: user.act(in: self)
+    case .user: user.runIteration(in: self)
     case .fault: injectFault()
-    case .heal: heal()
+    case .heal: endFaults()
     }
   }
 
@@ -142,8 +142,8 @@ final class ControlCluster {
 
   // MARK: - Processes
 
-  func scheduleStart(of number: Int) {
-    schedule(.start(process: number), after: .milliseconds(50 + world.random.below(2_000)))
+  func scheduleProcessStart(of number: Int) {
+    schedule(.start(process: number), after: .milliseconds(50 + world.random.randomBelow(2_000)))
   }
 
   func scheduleNodeStart(of number: Int, after delay: Duration) {
@@ -151,19 +151,19 @@ final class ControlCluster {
   }
 
   /// Pauses a process, sometimes for longer than its lease duration.
-  func pause(_ number: Int) {
+  func pauseProcess(_ number: Int) {
     guard processes[number].isRunning, !processes[number].isPaused else { return }
     processes[number].pause()
     counters.pauses += 1
-    let pauseMax = world.random.chance(Ratio(2, in: 3)) ? 2 * Int(plan.leaseSeconds) * 1_000 : 2_000
-    schedule(.resume(process: number), after: .milliseconds(100 + world.random.below(pauseMax)))
+    let pauseMax = world.random.randomBool(Probability(2, in: 3)) ? 2 * Int(plan.leaseSeconds) * 1_000 : 2_000
+    schedule(.resume(process: number), after: .milliseconds(100 + world.random.randomBelow(pauseMax)))
   }
 
   // MARK: - Checks
 
   /// Watches every member, so that each revision is observed before a member compacts it, even with
   /// a short retention.
-  private func observe() {
+  private func startObserverWatches() {
     for host in world.hosts {
       let client = SimulatedClient(
         world: world, host: host.number, random: world.random.fork()
@@ -179,12 +179,12 @@ final class ControlCluster {
         }
       }
       observerClients.append(client)
-      observe(from: Observer.watch.startRevision, by: client)
+      startObserverWatch(from: StoreHistoryObserver.watch.startRevision, by: client)
     }
   }
 
-  private func observe(from revision: Int64, by client: SimulatedClient) {
-    var watch = Observer.watch
+  private func startObserverWatch(from revision: Int64, by client: SimulatedClient) {
+    var watch = StoreHistoryObserver.watch
     watch.startRevision = revision
     client.perform(.watch(StoreWatchID(1), watch))
   }
@@ -197,12 +197,12 @@ final class ControlCluster {
         "revision \(observer.revision + 1) is compacted and was never shown")
       return
     }
-    observe(from: observer.revision + 1, by: observerClients[host])
+    startObserverWatch(from: observer.revision + 1, by: observerClients[host])
   }
 
   private func handleEvents(_ events: [Event]) {
     var observer = self.observer
-    self.observer = Observer()
+    self.observer = StoreHistoryObserver()
     defer { self.observer = observer }
     do throws(JSONError) {
       try observer.process(events, times: world.revisionTimes, txnTracker: &txnTracker) { moment in
@@ -224,14 +224,14 @@ final class ControlCluster {
 
   /// `pods` maps the UID of each pod now running on the node to its name.
   func recordRunningPods(_ pods: [String: String], on node: String) {
-    if let problem = identities.record(pods, on: node) {
-      world.violations.append("\(IdentityChecker.name): \(problem)")
+    if let problem = identities.checkRunningPods(pods, on: node) {
+      world.violations.append("\(PodNameUniquenessChecker.name): \(problem)")
     }
   }
 
   /// The differences between the current state and the expected end state.
   var differences: [String] {
-    scenario.differences(in: self) + EndState.orphanedResources(on: nodes, in: view)
+    scenario.differences(in: self) + EndStateDescription.orphanedResources(on: nodes, in: view)
       + milestones.map { "it never happened that \($0.name)" }
   }
 

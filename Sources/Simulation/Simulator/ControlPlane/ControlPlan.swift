@@ -3,7 +3,7 @@ import JSON
 import ReconcilerKit
 
 /// The parameters of one control plane simulation: its processes, faults and duration.
-struct ControlPlan {
+struct ControlPlaneFaultPlan {
   enum Fault: CaseIterable {
     case killProcess, killBehindWrites, pauseProcess, pauseBehindWrites, stopProcess
     case breakConnections, stallConnections, laggardTakesOver
@@ -35,27 +35,27 @@ struct ControlPlan {
 
   init(random: inout PRNG, isFaultFree: Bool, hasQuotas: Bool) {
     self.hasQuotas = hasQuotas
-    nodes = (0..<(2 + random.below(2))).map { "n\($0 + 1)" }
+    nodes = (0..<(2 + random.randomBelow(2))).map { "n\($0 + 1)" }
     let splits: [[[String]]] = [
       [["controller-manager"], ["scheduler"]],
       [["controller-manager", "scheduler"]],
       [["deployment"], ["replicaset"], ["others"], ["scheduler"]],
     ]
-    groups = splits[random.below(splits.count)]
-    leaseSeconds = random.chance(Ratio(1, in: 2)) ? 10 : 4
-    actionCount = 4 + random.below(6)
-    userPause = [200, 800, 2_500][random.below(3)]
-    let faultKindCount = 1 + random.below(4)
+    groups = splits[random.randomBelow(splits.count)]
+    leaseSeconds = random.randomBool(Probability(1, in: 2)) ? 10 : 4
+    actionCount = 4 + random.randomBelow(6)
+    userPause = [200, 800, 2_500][random.randomBelow(3)]
+    let faultKindCount = 1 + random.randomBelow(4)
     // Faults that interrupt a leader in the middle of a plan find the most bugs.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
-    let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
+    let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
     faults = isFaultFree ? [] : chosen
-    pauseBetweenFaults = 500 + random.below(5_000)
-    let killsEveryIncarnation = random.chance(Ratio(1, in: 6))
-    let writeNumber = 2 + random.below(6)
+    pauseBetweenFaults = 500 + random.randomBelow(5_000)
+    let killsEveryIncarnation = random.randomBool(Probability(1, in: 6))
+    let writeNumber = 2 + random.randomBelow(6)
     killBeforeWrite = killsEveryIncarnation && !isFaultFree ? writeNumber : 0
-    hasExits = random.chance(Ratio(1, in: 5)) && !isFaultFree
-    faultTime = .seconds(25 + random.below(20))
+    hasExits = random.randomBool(Probability(1, in: 5)) && !isFaultFree
+    faultTime = .seconds(25 + random.randomBelow(20))
     convergenceTimeout = .seconds(240)
   }
 }

@@ -4,7 +4,7 @@ import Registry
 
 /// Runs real components, reconcilers and agents on real store members under seeded faults. A seed
 /// always produces the same run.
-public enum ControlSimulation {
+public enum ControlPlaneSimulation {
   /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
     public var starts = 0
@@ -63,16 +63,16 @@ public enum ControlSimulation {
   /// to suit the scenario.
   static func run(
     seed: UInt64, options: Options,
-    makeScenario: (inout PRNG, inout ControlPlan) -> any ClusterScenario
+    makeScenario: (inout PRNG, inout ControlPlaneFaultPlan) -> any ClusterScenario
   ) -> Report {
     var random = PRNG(seed: seed ^ 0x5EED_C0DE)
-    var plan = ControlPlan(
+    var plan = ControlPlaneFaultPlan(
       random: &random, isFaultFree: options.isFaultFree, hasQuotas: seed % 8 == 3)
     plan.plantedBug = options.plantedBug
     let store = FaultPlan(controlPlane: &random, isFaultFree: options.isFaultFree)
     let world = SimulationWorld(plan: store, random: random.fork(), misbehavior: nil)
     let scenario = makeScenario(&random, &plan)
-    let cluster = ControlCluster(
+    let cluster = SimulatedControlPlane(
       world: world, plan: plan, scenario: scenario, random: &random, log: options.log)
     world.control = cluster
     cluster.run()
@@ -86,7 +86,7 @@ public enum ControlSimulation {
   }
 }
 
-extension ControlCluster {
+extension SimulatedControlPlane {
   func run() {
     world.startStore()
     start()

@@ -10,8 +10,8 @@ import ReconcilerKit
 /// runs with and without faults. Comparing those runs with each other would hide a bug that affects
 /// both. Values that depend on the history (empty ReplicaSets of old versions, restarts, revisions)
 /// are excluded.
-enum EndState {
-  static func expected(_ script: UserScript, nodes: [String]) -> [String] {
+enum EndStateDescription {
+  static func expectedLines(_ script: UserScript, nodes: [String]) -> [String] {
     let systemNamespaces =
       script.scope.hasNamespaces ? ["kube-node-lease", "kube-public", "kube-system"] : []
     var lines = (["default"] + systemNamespaces + script.namespaces).map { "Namespace \($0)" }
@@ -40,23 +40,23 @@ enum EndState {
   }
 
   /// `running` has the UIDs of the pods with running containers.
-  static func found(in view: ClusterView, running: [String]) -> [String] {
+  static func actualLines(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {
       lines.append("Namespace \(namespace.meta.name)" + deletionSuffix(namespace))
     }
     for deployment in view.objects(.deployment) {
       let names = ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"]
-      lines.append(line(ofRoot: deployment, counting: names))
+      lines.append(summaryLine(ofRoot: deployment, counting: names))
     }
     for set in view.objects(.replicaSet) {
-      if let line = line(ofSet: set, view) { lines.append(line) }
+      if let line = summaryLine(ofSet: set, view) { lines.append(line) }
     }
     for quota in view.objects(.resourceQuota) {
       let used = quota.json["status"]?["used"]?["pods"]?.string ?? "?"
-      lines.append("ResourceQuota \(name(quota)) pods=\(used)" + deletionSuffix(quota))
+      lines.append("ResourceQuota \(qualifiedName(quota)) pods=\(used)" + deletionSuffix(quota))
     }
-    for pod in view.objects(.pod) { lines.append(line(ofPod: pod, view)) }
+    for pod in view.objects(.pod) { lines.append(summaryLine(ofPod: pod, view)) }
     for node in view.objects(.node) {
       let taints = CoreV1.Node(node).spec.taints
       lines.append(
@@ -70,22 +70,22 @@ enum EndState {
     return lines.sorted()
   }
 
-  private static func line(ofRoot root: StoredObject, counting names: [String]) -> String {
+  private static func summaryLine(ofRoot root: StoredObject, counting names: [String]) -> String {
     let status = AnyKind.Object(root).status
     let replicas = root.specReplicas ?? -1
     let counts = names.map { status.json[$0]?.int64 ?? 0 }
     let isSettled =
       status.observedGeneration == root.meta.generation
       && counts.allSatisfy { $0 == replicas }
-    return "\(root.objectKey?.kind.name ?? "?") \(name(root)) replicas=\(replicas)"
+    return "\(root.objectKey?.kind.name ?? "?") \(qualifiedName(root)) replicas=\(replicas)"
       + (isSettled ? " is settled" : " with \(counts)") + deletionSuffix(root)
   }
 
-  private static func line(ofSet set: StoredObject, _ view: ClusterView) -> String? {
+  private static func summaryLine(ofSet set: StoredObject, _ view: ClusterView) -> String? {
     let replicas = set.specReplicas ?? -1
     guard set.meta.controller != nil else {
       let names = ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas"]
-      return line(ofRoot: set, counting: names)
+      return summaryLine(ofRoot: set, counting: names)
     }
     guard let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }) else {
       return "ReplicaSet without owner replicas=\(replicas)" + deletionSuffix(set)
@@ -93,11 +93,11 @@ enum EndState {
     let statusReplicas = AppsV1.ReplicaSet(set).status.replicas
     guard replicas != 0 || statusReplicas != 0 || set.meta.isBeingDeleted else { return nil }
     let image = Self.image(AppsV1.ReplicaSet(set).spec.template.spec)
-    return "ReplicaSet of \(name(owner)) image=\(image) replicas=\(replicas)"
+    return "ReplicaSet of \(qualifiedName(owner)) image=\(image) replicas=\(replicas)"
       + (statusReplicas == replicas ? "" : " but \(statusReplicas)") + deletionSuffix(set)
   }
 
-  private static func line(ofPod pod: StoredObject, _ view: ClusterView) -> String {
+  private static func summaryLine(ofPod pod: StoredObject, _ view: ClusterView) -> String {
     let owner = ownerDescription(pod, view)
     return "Pod \(owner) image=\(image(CoreV1.Pod(pod).spec)) \(pod.pod?.phase.rawValue ?? "?")"
       + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
@@ -133,16 +133,16 @@ enum EndState {
 
   /// Returns `of default/web` for a Deployment's pod, or the name of a standalone pod.
   private static func ownerDescription(_ pod: StoredObject, _ view: ClusterView) -> String {
-    guard let controller = pod.meta.controller else { return name(pod) }
+    guard let controller = pod.meta.controller else { return qualifiedName(pod) }
     guard let set = view.object(uid: controller.uid) else { return "without owner" }
-    guard set.meta.controller != nil else { return "of \(name(set))" }
+    guard set.meta.controller != nil else { return "of \(qualifiedName(set))" }
     guard let deployment = set.meta.controller.flatMap({ view.object(uid: $0.uid) }) else {
       return "of a ReplicaSet without owner"
     }
-    return "of \(name(deployment))"
+    return "of \(qualifiedName(deployment))"
   }
 
-  private static func name(_ object: StoredObject) -> String {
+  private static func qualifiedName(_ object: StoredObject) -> String {
     object.meta.namespace.isEmpty
       ? object.meta.name : "\(object.meta.namespace)/\(object.meta.name)"
   }

@@ -6,7 +6,7 @@ import ReconcilerKit
 
 /// Reads the store's entire history from its first revision, across reconnections, and passes it to
 /// the checkers.
-struct Observer {
+struct StoreHistoryObserver {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 1
   /// The number of revisions that had changes.
@@ -38,7 +38,7 @@ struct Observer {
       onRevision(
         ObservedRevision(
           revision: first, at: times[Int(first)], changes: changes, view: view,
-          authors: txnTracker.authors(of: first, group, before: before)))
+          authors: txnTracker.matchingTxns(of: first, group, before: before)))
     }
   }
 

@@ -11,52 +11,52 @@ struct ScriptedScenario: ClusterScenario {
   let checkers: [any HistoryChecker]
   /// None, because a script may immediately undo an action. Tests check coverage across many seeds
   /// instead.
-  let milestones: [Milestone] = []
+  let milestones: [RequiredEvent] = []
   private let script: UserScript
 
-  init(random: inout PRNG, plan: ControlPlan) {
+  init(random: inout PRNG, plan: ControlPlaneFaultPlan) {
     var kinds: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
     if plan.hasQuotas { kinds.append(.resourceQuota) }
-    reconcilers = ReconcilerTable.controllerManager(of: kinds.sorted())
-    checkers = plan.faults.isEmpty ? [BudgetChecker()] : []
+    reconcilers = ReconcilerTable.controllerManagerReconcilers(of: kinds.sorted())
+    checkers = plan.faults.isEmpty ? [PodWriteBudgetChecker()] : []
     script = UserScript(
       random: &random, actionCount: plan.actionCount,
-      scope: UserScript.Scope(reconcilers: reconcilers.map(\.name), hasQuotas: plan.hasQuotas))
+      scope: UserScript.SupportedFeatures(reconcilers: reconcilers.map(\.name), hasQuotas: plan.hasQuotas))
   }
 
   var actions: [UserAction] {
-    var actions = script.actions.map(Self.action)
+    var actions = script.actions.map(Self.makeUserAction)
     // Adding a finalizer may take effect after the last release if its response was lost.
-    actions[actions.count - 1].recurringAction = Self.release
+    actions[actions.count - 1].recurringAction = Self.removeFinalizerStep
     return actions
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
-    EndState.differences(
-      expected: EndState.expected(script, nodes: cluster.plan.nodes),
-      found: EndState.found(in: cluster.view, running: cluster.nodes.flatMap(\.runningPods)))
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
+    EndStateDescription.differences(
+      expected: EndStateDescription.expectedLines(script, nodes: cluster.plan.nodes),
+      found: EndStateDescription.actualLines(in: cluster.view, running: cluster.nodes.flatMap(\.runningPods)))
   }
 
-  private static func action(_ action: UserScript.Action) -> UserAction {
+  private static func makeUserAction(_ action: UserScript.Action) -> UserAction {
     switch action {
     case .apply(let workload): return .create(workload.key, .object(workload.json))
     case .change(let workload):
-      return .edit(workload.key, as: AnyKind.Workload.self, change: workload.change)
+      return .edit(workload.key, as: AnyKind.Workload.self, change: workload.applyDesiredFields)
     case .deletePod(let workload, let grace):
       return .deleteAnyPod(graceSeconds: grace, where: workload.selects)
     case .delete(let workload, let propagation):
       return .delete(workload.key, DeleteOptions(propagation: propagation))
     case .awaitAdoption(let workload):
       return .wait(until: "\(workload.name) has adopted") { hasAdopted(workload, $0) }
-    case .addFinalizer(let workload, let isPod): return hold(workload, isPod: isPod)
+    case .addFinalizer(let workload, let isPod): return addFinalizerAction(workload, isPod: isPod)
     case .removeFinalizers:
-      var action = UserAction("release") { release(&$0).map { .write($0) } ?? .done }
+      var action = UserAction("release") { removeFinalizerStep(&$0).map { .write($0) } ?? .done }
       action.isRepeated = true
       return action
     case .maintainNamedPod(let name): return .recurring { recreateStep(name, in: $0.view) }
     case .deleteNamedPod(let name):
       return UserAction("delete \(name)", isOptional: true) { context in
-        guard let pod = context.view[identityKey(name)], !pod.meta.isBeingDeleted else {
+        guard let pod = context.view[namedPodKey(name)], !pod.meta.isBeingDeleted else {
           return .wait
         }
         return .write(Step([.delete(pod, DeleteOptions())]))
@@ -82,15 +82,15 @@ struct ScriptedScenario: ClusterScenario {
 
   // MARK: - Finalizers
 
-  private static func hold(_ workload: UserWorkload, isPod: Bool) -> UserAction {
+  private static func addFinalizerAction(_ workload: UserWorkload, isPod: Bool) -> UserAction {
     UserAction("hold \(workload.name)", isOptional: isPod) { context in
-      let found = isPod ? context.anyPod(where: workload.selects) : context.view[workload.key]
+      let found = isPod ? context.randomPod(where: workload.selects) : context.view[workload.key]
       guard let old = found, !old.meta.isBeingDeleted else { return .wait }
       return .write(finalizerStep(old, isHeld: true))
     }
   }
 
-  private static func release(_ context: inout UserAction.Context) -> Step? {
+  private static func removeFinalizerStep(_ context: inout UserAction.Context) -> Step? {
     [Kind.deployment, .replicaSet, .pod].flatMap { context.view.objects($0) }
       .first { $0.meta.finalizers.contains(SimulatedUser.finalizer) }
       .map { finalizerStep($0, isHeld: false) }
@@ -106,12 +106,12 @@ struct ScriptedScenario: ClusterScenario {
 
   // MARK: - Identities
 
-  private static func identityKey(_ name: String) -> ObjectKey {
+  private static func namedPodKey(_ name: String) -> ObjectKey {
     ObjectKey(.pod, namespace: "default", name: name)
   }
 
   private static func recreateStep(_ name: String, in view: ClusterView) -> Step? {
-    if let old = view[identityKey(name)] {
+    if let old = view[namedPodKey(name)] {
       guard old.pod?.isTerminal == true, !old.meta.isBeingDeleted else { return nil }
       return Step([.delete(old, DeleteOptions())])
     }

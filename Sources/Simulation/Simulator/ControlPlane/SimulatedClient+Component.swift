@@ -13,8 +13,8 @@ extension SimulatedClient {
     var random = random
     let hosts = host.map { [$0] } ?? Array(world.hosts.indices)
     let setting = Options(
-      hosts: hosts, first: random.below(hosts.count),
-      requestTimeout: .milliseconds(4_000 + random.below(3_000)), streamsLag: host == nil)
+      hosts: hosts, first: random.randomBelow(hosts.count),
+      requestTimeout: .milliseconds(4_000 + random.randomBelow(3_000)), streamsLag: host == nil)
     self.init(world: world, setting, random: random) { deliver(StoreEvent($0)) }
   }
 

@@ -24,18 +24,18 @@ final class SimulatedNode {
     self.number = number
     self.name = name
     var configuration = HollowNode.Configuration(node: name, seed: random.next())
-    configuration.runtime.startMillisecondsMax = [0, 20, 800][random.below(3)]
-    configuration.runtime.stopMillisecondsMax = [0, 20, 3_000][random.below(3)]
-    configuration.runtime.exits = hasExits ? Ratio(1, in: 6) : .never
+    configuration.runtime.startMillisecondsMax = [0, 20, 800][random.randomBelow(3)]
+    configuration.runtime.stopMillisecondsMax = [0, 20, 3_000][random.randomBelow(3)]
+    configuration.runtime.exits = hasExits ? Probability(1, in: 6) : .never
     configuration.runtime.runMillisecondsMax = 20_000
     node = HollowNode(configuration)
-    wallOffset = Int64(random.below(500))
-    clockOffset = .milliseconds(random.below(1_000_000))
+    wallOffset = Int64(random.randomBelow(500))
+    clockOffset = .milliseconds(random.randomBelow(1_000_000))
   }
 
-  private func moment(_ cluster: ControlCluster) -> Moment {
+  private func currentTime(_ cluster: SimulatedControlPlane) -> ClockReading {
     let now = cluster.world.queue.now
-    return Moment(
+    return ClockReading(
       instant: now + clockOffset,
       wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
   }
@@ -43,8 +43,8 @@ final class SimulatedNode {
   var isAgentRunning: Bool { node.isAgentRunning }
 
   /// Returns the node's usage, or nil while the agent cannot respond.
-  func usage(in cluster: ControlCluster) -> NodeUsage? {
-    isAgentRunning && !isPaused ? node.usage(at: moment(cluster).wall) : nil
+  func usage(in cluster: SimulatedControlPlane) -> NodeUsage? {
+    isAgentRunning && !isPaused ? node.usage(at: currentTime(cluster).wall) : nil
   }
 
   /// The sizes of the local volumes in bytes, by their names.
@@ -61,7 +61,7 @@ final class SimulatedNode {
 
   // MARK: - Lifecycle
 
-  func start(in cluster: ControlCluster) {
+  func start(in cluster: SimulatedControlPlane) {
     guard !node.isAgentRunning else { return }
     incarnation += 1
     isPowered = true
@@ -80,7 +80,7 @@ final class SimulatedNode {
   }
 
   /// Kills the agent. The containers keep running.
-  func killAgent(in cluster: ControlCluster) {
+  func killAgent(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.killAgent()
     // A tick queued during a pause also drives the containers. If it were dropped, no further tick
@@ -91,18 +91,18 @@ final class SimulatedNode {
     endProcess()
     if wasDue { cluster.schedule(.nodeTick(number), after: .milliseconds(1)) }
     cluster.scheduleNodeStart(
-      of: number, after: .milliseconds(100 + cluster.world.random.below(8_000)))
+      of: number, after: .milliseconds(100 + cluster.world.random.randomBelow(8_000)))
   }
 
   /// Simulates a power loss and restart.
-  func reboot(in cluster: ControlCluster) {
+  func reboot(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.reboot()
     isPowered = false
     endProcess()
     reportRunningPods(in: cluster)
     cluster.scheduleNodeStart(
-      of: number, after: .milliseconds(1_000 + cluster.world.random.below(30_000)))
+      of: number, after: .milliseconds(1_000 + cluster.world.random.randomBelow(30_000)))
   }
 
   private func endProcess() {
@@ -121,7 +121,7 @@ final class SimulatedNode {
     client?.pause()
   }
 
-  func resume(in cluster: ControlCluster) {
+  func resume(in cluster: SimulatedControlPlane) {
     guard isPaused else { return }
     isPaused = false
     let incarnation = incarnation
@@ -133,12 +133,12 @@ final class SimulatedNode {
     client?.resume()
   }
 
-  func killSupervisor(in cluster: ControlCluster) {
+  func killSupervisor(in cluster: SimulatedControlPlane) {
     let uids = node.podUIDs.filter { node.runtime.isSupervised($0) }
     guard !uids.isEmpty, !isPaused else { return }
-    let uid = uids[cluster.world.random.below(uids.count)]
+    let uid = uids[cluster.world.random.randomBelow(uids.count)]
     var effects: [HollowNode.Effect] = []
-    node.killSupervisor(of: uid, at: moment(cluster), into: &effects)
+    node.killSupervisor(of: uid, at: currentTime(cluster), into: &effects)
     perform(effects, in: cluster)
   }
 
@@ -148,25 +148,25 @@ final class SimulatedNode {
   func breakConnection() { client?.breakConnections() }
 
   /// Ticks also drive the containers, so they continue while the agent is down.
-  func tick(in cluster: ControlCluster) {
+  func tick(in cluster: SimulatedControlPlane) {
     guard isPowered else { return }
     deliver(.tick, in: cluster)
   }
 
   // MARK: - Steps
 
-  private func deliver(_ event: HollowNode.Event, in cluster: ControlCluster) {
+  private func deliver(_ event: HollowNode.Event, in cluster: SimulatedControlPlane) {
     if isPaused {
       inbox.append(event)
       return
     }
     var effects: [HollowNode.Effect] = []
-    node.step([event], at: moment(cluster), into: &effects)
+    node.step([event], at: currentTime(cluster), into: &effects)
     perform(effects, in: cluster)
     reportRunningPods(in: cluster)
   }
 
-  private func perform(_ effects: [HollowNode.Effect], in cluster: ControlCluster) {
+  private func perform(_ effects: [HollowNode.Effect], in cluster: SimulatedControlPlane) {
     for effect in effects {
       switch effect {
       case .store(let effect):
@@ -188,16 +188,16 @@ final class SimulatedNode {
     }
   }
 
-  private func reportRunningPods(in cluster: ControlCluster) {
+  private func reportRunningPods(in cluster: SimulatedControlPlane) {
     var pods: [String: String] = [:]
     for uid in runningPods {
-      pods[uid] = cluster.podNames[uid] ?? name(of: uid, in: cluster)
+      pods[uid] = cluster.podNames[uid] ?? podName(of: uid, in: cluster)
     }
     cluster.recordRunningPods(pods, on: name)
   }
 
-  private func name(of uid: String, in cluster: ControlCluster) -> String {
-    guard let desired = node.spec(uid) else { return uid }
+  private func podName(of uid: String, in cluster: SimulatedControlPlane) -> String {
+    guard let desired = node.podSpec(uid) else { return uid }
     do throws(JSONError) {
       let meta = CoreV1.Pod(value: try JSONValue(parsing: desired.value)).metadata
       let name = "\(meta.namespace)/\(meta.name)"

@@ -35,22 +35,22 @@ final class SimulatedProcess {
     self.number = number
     self.identity = identity
     self.reconcilers = reconcilers
-    wallOffset = Int64(random.below(500))
-    clockOffset = .milliseconds(random.below(1_000_000))
+    wallOffset = Int64(random.randomBelow(500))
+    clockOffset = .milliseconds(random.randomBelow(1_000_000))
   }
 
   var isRunning: Bool { component != nil }
 
-  private func moment(_ cluster: ControlCluster) -> Moment {
+  private func currentTime(_ cluster: SimulatedControlPlane) -> ClockReading {
     let now = cluster.world.queue.now
-    return Moment(
+    return ClockReading(
       instant: now + clockOffset,
       wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
   }
 
   // MARK: - Lifecycle
 
-  func start(in cluster: ControlCluster) {
+  func start(in cluster: SimulatedControlPlane) {
     guard component == nil else { return }
     incarnation += 1
     var configuration = ControlComponent.Configuration(
@@ -74,14 +74,14 @@ final class SimulatedProcess {
   }
 
   /// Kills the process without a graceful shutdown.
-  func kill(in cluster: ControlCluster) {
+  func kill(in cluster: SimulatedControlPlane) {
     guard component != nil else { return }
-    end()
+    endProcess()
     cluster.counters.kills += 1
-    cluster.scheduleStart(of: number)
+    cluster.scheduleProcessStart(of: number)
   }
 
-  private func end() {
+  private func endProcess() {
     component = nil
     incarnation += 1
     client?.stop()
@@ -101,7 +101,7 @@ final class SimulatedProcess {
     client?.pause()
   }
 
-  func resume(in cluster: ControlCluster) {
+  func resume(in cluster: SimulatedControlPlane) {
     guard isPaused else { return }
     isPaused = false
     let incarnation = incarnation
@@ -119,36 +119,36 @@ final class SimulatedProcess {
   }
 
   /// Stops the process as SIGTERM does: it withdraws its candidates and exits.
-  func stopGracefully(in cluster: ControlCluster) {
+  func stopGracefully(in cluster: SimulatedControlPlane) {
     deliver(.stop, in: cluster)
   }
 
-  func tick(_ incarnation: Int, in cluster: ControlCluster) {
+  func tick(_ incarnation: Int, in cluster: SimulatedControlPlane) {
     guard self.incarnation == incarnation, !isPaused else { return }
     deliver(.tick, in: cluster)
   }
 
   func deliverUsage(
-    _ outcome: UsageResponse.Outcome, for ticket: PlanTicket, incarnation: Int,
-    in cluster: ControlCluster
+    _ outcome: UsageResponse.Outcome, for ticket: WaitingPlanTicket, incarnation: Int,
+    in cluster: SimulatedControlPlane
   ) {
     if self.incarnation == incarnation { deliver(.usage(ticket, outcome), in: cluster) }
   }
 
   // MARK: - Steps
 
-  private func deliver(_ event: ControlComponent.Event, in cluster: ControlCluster) {
+  private func deliver(_ event: ControlComponent.Event, in cluster: SimulatedControlPlane) {
     guard component != nil else { return }
     if isPaused {
       inbox.append(event)
       return
     }
     var effects: [ControlComponent.Effect] = []
-    component?.step([event], at: moment(cluster), into: &effects)
+    component?.step([event], at: currentTime(cluster), into: &effects)
     perform(effects[...], in: cluster)
   }
 
-  private func perform(_ effects: ArraySlice<ControlComponent.Effect>, in cluster: ControlCluster) {
+  private func perform(_ effects: ArraySlice<ControlComponent.Effect>, in cluster: SimulatedControlPlane) {
     let incarnation = incarnation
     for (position, effect) in zip(effects.indices, effects) {
       if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,
@@ -167,7 +167,7 @@ final class SimulatedProcess {
   }
 
   /// Returns false if the process was killed or paused instead.
-  private func isAllowedToWrite(in cluster: ControlCluster) -> Bool {
+  private func isAllowedToWrite(in cluster: SimulatedControlPlane) -> Bool {
     guard !isPaused else { return false }
     if let remaining = writesBeforeKill {
       writesBeforeKill = remaining - 1
@@ -180,14 +180,14 @@ final class SimulatedProcess {
       writesBeforePause = remaining - 1
       if remaining <= 0 {
         writesBeforePause = nil
-        cluster.pause(number)
+        cluster.pauseProcess(number)
         return false
       }
     }
     return true
   }
 
-  private func perform(_ effect: ControlComponent.Effect, in cluster: ControlCluster) {
+  private func perform(_ effect: ControlComponent.Effect, in cluster: SimulatedControlPlane) {
     switch effect {
     case .store(let effect):
       if case .call(let id, .txn(let txn)) = effect {
@@ -204,7 +204,7 @@ final class SimulatedProcess {
     case .requestUsage(let ticket, let query):
       cluster.schedule(
         .usage(process: number, incarnation: incarnation, ticket, cluster.queryUsage(query)),
-        after: .milliseconds(cluster.world.random.below(1_000)))
+        after: .milliseconds(cluster.world.random.randomBelow(1_000)))
     case .wake(let instant):
       cluster.schedule(
         .tick(process: number, incarnation: incarnation),
@@ -212,12 +212,12 @@ final class SimulatedProcess {
     case .note(let logEvent):
       cluster.logEvent(identity, logEvent.text, logEvent.fields)
     case .stopped:
-      end()
-      cluster.scheduleStart(of: number)
+      endProcess()
+      cluster.scheduleProcessStart(of: number)
     }
   }
 
-  private func recordOutcome(_ event: StoreEvent, in cluster: ControlCluster) {
+  private func recordOutcome(_ event: StoreEvent, in cluster: SimulatedControlPlane) {
     guard case .completed(let id, let result) = event else { return }
     if case .leaseGrant(let grant) = result { leases.append(grant.id) }
     if let entry = pendingTxns.removeValue(forKey: id) {
@@ -231,8 +231,8 @@ extension TxnRequest {
   fileprivate var isElection: Bool {
     success.allSatisfy { operation in
       switch operation.request {
-      case .put(let put): put.key.hasPrefix(Objects.Collection.candidates.prefix)
-      case .deleteRange(let delete): delete.key.hasPrefix(Objects.Collection.candidates.prefix)
+      case .put(let put): put.key.hasPrefix(Objects.KeyCollection.candidates.prefix)
+      case .deleteRange(let delete): delete.key.hasPrefix(Objects.KeyCollection.candidates.prefix)
       case .range, .txn, nil: true
       }
     }

@@ -39,7 +39,7 @@ final class SimulatedUser {
     (remaining.first?.name ?? "an answer") + (rejection.map { ", refused: \($0)" } ?? "")
   }
 
-  func start(in cluster: ControlCluster) {
+  func start(in cluster: SimulatedControlPlane) {
     client = SimulatedClient(world: cluster.world, random: random.fork()) {
       [unowned self, unowned cluster] event in
       if case .completed(let id, let result) = event { handleResult(id, result, in: cluster) }
@@ -47,12 +47,12 @@ final class SimulatedUser {
     scheduleNextAction(in: cluster)
   }
 
-  private func scheduleNextAction(in cluster: ControlCluster) {
-    cluster.schedule(.user, after: .milliseconds(100 + random.below(cluster.plan.userPause)))
+  private func scheduleNextAction(in cluster: SimulatedControlPlane) {
+    cluster.schedule(.user, after: .milliseconds(100 + random.randomBelow(cluster.plan.userPause)))
   }
 
   /// Runs one iteration: the recurring actions first, then the next action.
-  func act(in cluster: ControlCluster) {
+  func runIteration(in cluster: SimulatedControlPlane) {
     scheduleNextAction(in: cluster)
     let observer = cluster.observer
     guard pending == nil, observer.revision >= requiredRevision,
@@ -61,25 +61,25 @@ final class SimulatedUser {
       return
     }
     for recurringAction in recurringActions {
-      guard let step = evaluate(recurringAction, in: cluster) else { continue }
+      guard let step = withActionContext(recurringAction, in: cluster) else { continue }
       return send(step, isAction: false, in: cluster)
     }
     guard let action = remaining.first else { return }
     attempts += 1
-    switch evaluate(action.decide, in: cluster) {
+    switch withActionContext(action.decide, in: cluster) {
     case .done:
-      finish(in: cluster)
+      finishAction(in: cluster)
     case .wait:
       // Skip an optional action that cannot be performed, such as deleting a pod that never
       // appears.
-      if attempts > 12, action.isOptional { finish(in: cluster) }
+      if attempts > 12, action.isOptional { finishAction(in: cluster) }
     case .write(let step):
       send(step, isAction: true, in: cluster)
     }
   }
 
-  private func evaluate<Output>(
-    _ body: (inout UserAction.Context) -> Output, in cluster: ControlCluster
+  private func withActionContext<Output>(
+    _ body: (inout UserAction.Context) -> Output, in cluster: SimulatedControlPlane
   ) -> Output {
     var context = UserAction.Context(
       cluster: cluster, random: random, attempt: attempts,
@@ -88,7 +88,7 @@ final class SimulatedUser {
     return body(&context)
   }
 
-  private func finish(in cluster: ControlCluster) {
+  private func finishAction(in cluster: SimulatedControlPlane) {
     if let recurringAction = remaining.popFirst()?.recurringAction {
       recurringActions.append(recurringAction)
     }
@@ -99,7 +99,7 @@ final class SimulatedUser {
 
   // MARK: - Calls
 
-  private func send(_ step: Step, isAction: Bool, in cluster: ControlCluster) {
+  private func send(_ step: Step, isAction: Bool, in cluster: SimulatedControlPlane) {
     var context = PlanContext(now: cluster.now, random: random.fork())
     let transaction: ObjectTransaction
     do throws(Rejection) {
@@ -110,17 +110,17 @@ final class SimulatedUser {
       return
     }
     guard !transaction.writes.isEmpty else {
-      if isAction { finish(in: cluster) }
+      if isAction { finishAction(in: cluster) }
       return
     }
-    let txn = transaction.request(eventLease: 0)
+    let txn = transaction.txnRequest(eventLease: 0)
     let id = StoreCallID(nextCall)
     nextCall += 1
     pending = (id, cluster.txnTracker.add(txn, by: .user, leases: []), isAction)
     client?.perform(.call(id, .txn(txn)))
   }
 
-  private func handleResult(_ id: StoreCallID, _ result: StoreResult, in cluster: ControlCluster) {
+  private func handleResult(_ id: StoreCallID, _ result: StoreResult, in cluster: SimulatedControlPlane) {
     guard let call = pending, call.id == id else { return }
     pending = nil
     cluster.txnTracker.recordOutcome(call.entry, result)
@@ -129,10 +129,10 @@ final class SimulatedUser {
       requiredRevision = response.header?.revision ?? 0
       guard response.succeeded else { return }
       cluster.counters.userWrites += 1
-      if call.isAction, remaining.first?.isRepeated == false { finish(in: cluster) }
+      if call.isAction, remaining.first?.isRepeated == false { finishAction(in: cluster) }
     case .unknown:
       pausedUntil = cluster.world.queue.now + .seconds(8)
-      if call.isAction, remaining.first?.isOptional == true { finish(in: cluster) }
+      if call.isAction, remaining.first?.isOptional == true { finishAction(in: cluster) }
     case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       return
     }

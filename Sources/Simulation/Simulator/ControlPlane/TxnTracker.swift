@@ -32,7 +32,7 @@ struct TxnTracker {
 
   mutating func add(_ txn: TxnRequest, by writer: Writer, leases: [Int64]) -> Int {
     entries.append(Entry(writer: writer, leases: leases, txn: txn))
-    bySignature[Self.signature(of: txn.success), default: []].append(entries.count - 1)
+    bySignature[Self.writeSetHash(of: txn.success), default: []].append(entries.count - 1)
     return entries.count - 1
   }
 
@@ -51,24 +51,24 @@ struct TxnTracker {
   ///
   /// `before` has the previous mod revision of each event's key, or 0. A Txn that compares against
   /// a different revision is excluded.
-  mutating func authors(
+  mutating func matchingTxns(
     of revision: Int64, _ events: [Event], before: [Bytes: Int64]
   ) -> [Entry] {
     let writes = events.map { event -> (Bytes, Bytes?) in
       (event.kv?.key ?? Bytes(), event.type == .put ? event.kv?.value ?? Bytes() : nil)
     }
-    let candidates = bySignature[Self.signature(writes)] ?? []
+    let candidates = bySignature[Self.writeSetHash(writes)] ?? []
     let certain = candidates.filter { entries[$0].outcome == .committed(revision: revision) }
     let possible =
       certain.isEmpty
-      ? candidates.filter { entries[$0].outcome == .unknown && entries[$0].mayHold(before) }
+      ? candidates.filter { entries[$0].outcome == .unknown && entries[$0].couldComparesSucceed(before) }
       : certain
     // A Txn that must have created this revision cannot have created another.
     if possible.count == 1 { entries[possible[0]].outcome = .committed(revision: revision) }
     return possible.map { entries[$0] }
   }
 
-  private static func signature(of operations: [RequestOp]) -> UInt64 {
+  private static func writeSetHash(of operations: [RequestOp]) -> UInt64 {
     var writes: [(Bytes, Bytes?)] = []
     for operation in operations {
       switch operation.request {
@@ -77,10 +77,10 @@ struct TxnTracker {
       case .range, .txn, nil: break
       }
     }
-    return signature(writes)
+    return writeSetHash(writes)
   }
 
-  private static func signature(_ writes: [(key: Bytes, value: Bytes?)]) -> UInt64 {
+  private static func writeSetHash(_ writes: [(key: Bytes, value: Bytes?)]) -> UInt64 {
     var hash = TraceHash()
     for write in writes.sorted(by: { $0.key < $1.key }) {
       hash.add(write.key)
@@ -92,7 +92,7 @@ struct TxnTracker {
 
 extension TxnTracker.Entry {
   /// Whether the Txn's compares on these keys can have succeeded.
-  fileprivate func mayHold(_ revisions: [Bytes: Int64]) -> Bool {
+  fileprivate func couldComparesSucceed(_ revisions: [Bytes: Int64]) -> Bool {
     txn.compare.allSatisfy { compare in
       guard compare.rangeEnd.isEmpty, case .modRevision(let expected)? = compare.targetUnion,
         let found = revisions[compare.key]

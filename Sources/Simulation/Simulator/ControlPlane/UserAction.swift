@@ -22,7 +22,7 @@ struct UserAction {
 
   /// The information available to the user for a decision.
   struct Context {
-    let cluster: ControlCluster
+    let cluster: SimulatedControlPlane
     var random: PRNG
     /// The number of the current attempt, starting at 1.
     let attempt: Int
@@ -85,7 +85,7 @@ extension UserAction {
     graceSeconds: Int64? = nil, where matches: @escaping (StoredObject) -> Bool = { _ in true }
   ) -> UserAction {
     UserAction("delete a pod", isOptional: true) { context in
-      guard let pod = context.anyPod(where: matches) else { return .wait }
+      guard let pod = context.randomPod(where: matches) else { return .wait }
       return .write(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: graceSeconds))]))
     }
   }
@@ -108,8 +108,8 @@ extension UserAction {
 }
 
 extension UserAction.Context {
-  mutating func anyPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
+  mutating func randomPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }
-    return pods.isEmpty ? nil : pods[random.below(pods.count)]
+    return pods.isEmpty ? nil : pods[random.randomBelow(pods.count)]
   }
 }

@@ -5,7 +5,7 @@ import ReconcilerKit
 /// The user's actions for one seed, and the end state that they must produce regardless of faults.
 struct UserScript {
   /// The features that the reconcilers under test support. The script uses no others.
-  struct Scope: Hashable {
+  struct SupportedFeatures: Hashable {
     var hasDeployments: Bool
     /// Objects with dependents may be deleted.
     var hasGarbageCollection: Bool
@@ -44,19 +44,19 @@ struct UserScript {
     case rest
   }
 
-  let scope: Scope
+  let scope: SupportedFeatures
   private(set) var actions: [Action] = []
   /// The expected end state.
   private(set) var workloads: [UserWorkload] = []
   private(set) var namedPods: [String] = []
   private(set) var namespaces: [String] = []
 
-  init(random: inout PRNG, actionCount: Int, scope: Scope) {
+  init(random: inout PRNG, actionCount: Int, scope: SupportedFeatures) {
     self.scope = scope
     // Either the user or the namespace reconciler creates it first.
     actions.append(.createNamespace("default"))
     actions += scope.quotas.map(Action.createQuota)
-    add("web", in: "default", &random)
+    addWorkload("web", in: "default", &random)
     for _ in 0..<actionCount { addAction(&random) }
     // Resume paused workloads, or their rollouts would never finish.
     for position in workloads.indices where workloads[position].isPaused {
@@ -66,13 +66,13 @@ struct UserScript {
     actions.append(.removeFinalizers)
   }
 
-  private mutating func add(_ name: String, in namespace: String, _ random: inout PRNG) {
-    let isDeployment = scope.hasDeployments && random.chance(Ratio(4, in: 5))
+  private mutating func addWorkload(_ name: String, in namespace: String, _ random: inout PRNG) {
+    let isDeployment = scope.hasDeployments && random.randomBool(Probability(4, in: 5))
     var workload = UserWorkload(
       kind: isDeployment ? .deployment : .replicaSet, namespace: namespace, name: name)
-    workload.replicas = 1 + random.below(3)
+    workload.replicas = 1 + random.randomBelow(3)
     workload.strategy =
-      switch random.below(5) {
+      switch random.randomBelow(5) {
       case 0: .recreate
       case 1: .rolling(surge: 0, unavailable: 1)
       case 2: .rolling(surge: 1, unavailable: 1)
@@ -83,43 +83,43 @@ struct UserScript {
   }
 
   private mutating func addAction(_ random: inout PRNG) {
-    guard !workloads.isEmpty else { return add("web", in: "default", &random) }
-    let position = random.below(workloads.count)
-    switch random.below(100) {
-    case 0..<20: change(position) { $0.replicas = $0.replicas % 3 + 1 }
-    case 20..<27: change(position) { $0.replicas = 0 }
+    guard !workloads.isEmpty else { return addWorkload("web", in: "default", &random) }
+    let position = random.randomBelow(workloads.count)
+    switch random.randomBelow(100) {
+    case 0..<20: changeWorkload(position) { $0.replicas = $0.replicas % 3 + 1 }
+    case 20..<27: changeWorkload(position) { $0.replicas = 0 }
     case 27..<50 where workloads[position].kind == .deployment:
-      let version = 1 + random.below(3)
-      change(position) { $0.version = version }
+      let version = 1 + random.randomBelow(3)
+      changeWorkload(position) { $0.version = version }
     case 50..<55 where workloads[position].kind == .deployment:
-      change(position) { $0.isPaused.toggle() }
+      changeWorkload(position) { $0.isPaused.toggle() }
     case 55..<63:
       actions.append(
-        .deletePod(of: workloads[position], graceSeconds: random.chance(Ratio(1, in: 3)) ? 0 : nil))
-    case 63..<71 where scope.hasGarbageCollection: replace(position, &random)
+        .deletePod(of: workloads[position], graceSeconds: random.randomBool(Probability(1, in: 3)) ? 0 : nil))
+    case 63..<71 where scope.hasGarbageCollection: replaceWorkload(position, &random)
     case 71..<78:
       actions += [.addFinalizer(workloads[position], isPod: true)]
-      if random.chance(Ratio(1, in: 2)) { actions += [.rest, .removeFinalizers] }
-    case 78..<87: maintainNamedPod(&random)
-    case 87..<92 where scope.hasNamespaces: toggleNamespace(&random)
+      if random.randomBool(Probability(1, in: 2)) { actions += [.rest, .removeFinalizers] }
+    case 78..<87: createOrDeleteNamedPod(&random)
+    case 87..<92 where scope.hasNamespaces: createOrDeleteNamespace(&random)
     case 92..<95 where workloads.count < 2:
       let isFree = !workloads.contains { $0.namespace == "default" && $0.name == "web" }
-      add(isFree ? "web" : "api", in: "default", &random)
+      addWorkload(isFree ? "web" : "api", in: "default", &random)
     default: actions.append(.rest)
     }
   }
 
-  private mutating func change(_ position: Int, _ body: (inout UserWorkload) -> Void) {
+  private mutating func changeWorkload(_ position: Int, _ body: (inout UserWorkload) -> Void) {
     body(&workloads[position])
     actions.append(.change(workloads[position]))
   }
 
   /// Deletes a workload. Its orphans are adopted by the next workload with the same kind and name.
-  private mutating func replace(_ position: Int, _ random: inout PRNG) {
+  private mutating func replaceWorkload(_ position: Int, _ random: inout PRNG) {
     let old = workloads.remove(at: position)
     let propagation: DeleteOptions.Propagation =
-      [.background, .foreground, .orphan][random.below(3)]
-    let hasFinalizer = random.chance(Ratio(1, in: 3))
+      [.background, .foreground, .orphan][random.randomBelow(3)]
+    let hasFinalizer = random.randomBool(Probability(1, in: 3))
     if hasFinalizer { actions.append(.addFinalizer(old, isPod: false)) }
     actions.append(.delete(old, propagation))
     if hasFinalizer { actions += [.rest, .removeFinalizers] }
@@ -128,13 +128,13 @@ struct UserScript {
     if propagation == .orphan {
       workloads.append(old)
       actions += [.apply(old), .awaitAdoption(old)]
-    } else if random.chance(Ratio(2, in: 3)) {
-      add(old.name, in: old.namespace, &random)
+    } else if random.randomBool(Probability(2, in: 3)) {
+      addWorkload(old.name, in: old.namespace, &random)
     }
   }
 
-  private mutating func maintainNamedPod(_ random: inout PRNG) {
-    let name = "db-\(random.below(2))"
+  private mutating func createOrDeleteNamedPod(_ random: inout PRNG) {
+    let name = "db-\(random.randomBelow(2))"
     if namedPods.contains(name) {
       actions.append(.deleteNamedPod(name))
     } else {
@@ -143,7 +143,7 @@ struct UserScript {
     }
   }
 
-  private mutating func toggleNamespace(_ random: inout PRNG) {
+  private mutating func createOrDeleteNamespace(_ random: inout PRNG) {
     guard namespaces.isEmpty else {
       namespaces = []
       workloads.removeAll { $0.namespace == "team" }
@@ -152,6 +152,6 @@ struct UserScript {
     }
     namespaces = ["team"]
     actions.append(.createNamespace("team"))
-    add("job", in: "team", &random)
+    addWorkload("job", in: "team", &random)
   }
 }

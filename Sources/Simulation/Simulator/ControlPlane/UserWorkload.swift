@@ -56,7 +56,7 @@ struct UserWorkload: Hashable {
   }
 
   /// Writes the desired fields into a stored spec and leaves the others unchanged.
-  func change(_ stored: inout AnyKind.Workload) {
+  func applyDesiredFields(_ stored: inout AnyKind.Workload) {
     for member in spec.json.members where kind == .deployment || member.name == "replicas" {
       stored.spec.json[member.name] = member.value
     }

@@ -29,19 +29,19 @@ struct LifecycleChecker {
       return "the store has the members \(store.members.map(\.name)), not \(members)"
     }
     for host in cluster.hosts.indices {
-      if let problem = problem(of: host, store: index, servers: list.servers) {
+      if let problem = hostViolation(of: host, store: index, servers: list.servers) {
         return "\(cluster.hosts[host].name) \(problem)"
       }
     }
     return nil
   }
 
-  private func problem(of index: Int, store: Int, servers: HostList) -> String? {
+  private func hostViolation(of index: Int, store: Int, servers: HostList) -> String? {
     let host = cluster.hosts[index]
     guard run.expected.contains(index) else {
       return host.processes == nil ? nil : "is running, but it is not part of the cluster"
     }
-    guard host.runsAgent, (try? cluster.store(for: index)) == store else {
+    guard host.runsAgent, (try? cluster.storeIndex(for: index)) == store else {
       return "has no access to the store"
     }
     if host.roles.contains(.store), cluster.servingStore(on: index) != store {

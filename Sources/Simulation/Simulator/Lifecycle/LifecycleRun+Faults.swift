@@ -4,25 +4,25 @@ import ClusterCore
 extension LifecycleRun {
   /// Injects a power failure, a partition, a clock jump or a kill, or ends such a fault.
   mutating func injectFault() {
-    guard let host = pick(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed }) else {
+    guard let host = randomElement(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed }) else {
       return
     }
-    switch random.below(8) {
+    switch random.randomBelow(8) {
     case 0: if cluster.hosts[host].isPowered { powerOff(host) }
     case 1, 2: powerOn(host)
     case 3, 4:
       cluster.hosts[host].side = 1 - cluster.hosts[host].side
       log?("\(cluster.hosts[host].name) is on side \(cluster.hosts[host].side)")
     case 5:
-      let days = pick([-4000, -400, -1, 0, 0, 0, 1, 100, 400, 1200, 4000] as [Int64]) ?? 0
+      let days = randomElement([-4000, -400, -1, 0, 0, 0, 1, 100, 400, 1200, 4000] as [Int64]) ?? 0
       cluster.hosts[host].clockOffsetMilliseconds = days * 86_400_000
       log?("the clock of \(cluster.hosts[host].name) is off by \(days) days")
-    default: if let actor = pick(actors.filter { $0.host == host }) { kill(actor) }
+    default: if let actor = randomElement(actors.filter { $0.host == host }) { kill(actor) }
     }
   }
 
   /// Ends all faults, lets the operator finish, and returns the first violated invariant.
-  mutating func finish() -> String? {
+  mutating func finishAndCheckInvariants() -> String? {
     log?("all faults end")
     for host in cluster.hosts.indices {
       (cluster.hosts[host].side, cluster.hosts[host].clockOffsetMilliseconds) = (0, 0)
@@ -30,19 +30,19 @@ extension LifecycleRun {
     }
     for _ in 0..<6 {
       let hasConverged = runUntilIdle()
-      let repairs = repairs()
+      let repairs = advisedRepairTasks()
       if tasks.isEmpty, repairs.isEmpty {
         guard hasConverged else { return cluster.violation ?? "the cluster does not stop changing" }
         break
       }
-      if !repairs.isEmpty { attempt(repairs) }
+      if !repairs.isEmpty { attemptRepairs(repairs) }
     }
     return cluster.violation ?? LifecycleChecker(run: self).violation
   }
 
   /// Returns the repairs that command errors and `keelson status` advise.
-  private func repairs() -> [LifecycleTask] {
-    let controls = expected(with: .controlPlane)
+  private func advisedRepairTasks() -> [LifecycleTask] {
+    let controls = expectedHosts(with: .controlPlane)
     func caBundle(_ host: Int) -> ModelCABundle? { cluster.hosts[host].files.caBundle }
     let invalid = controls.first {
       caBundle($0)?.signer.lifetime.isValid(at: cluster.now) == false
@@ -55,10 +55,10 @@ extension LifecycleRun {
       return [.replaceAuthorities(host, copyingTo: others)]
     }
     if let task = tasks.first(where: \.isRestore), task.host != trialHost {
-      return expected(with: .store).filter { $0 != task.host }.map { .down($0) }
+      return expectedHosts(with: .store).filter { $0 != task.host }.map { .down($0) }
     }
     let duplicates = cluster.hosts.indices.filter { host in
-      let isReported = cluster.hosts[host].files.conflict.otherCluster(at: cluster.now) != nil
+      let isReported = cluster.hosts[host].files.conflict.otherClusterAddress(at: cluster.now) != nil
       let isOutdated = cluster.hosts[host].files.member.map { $0.store < firstCurrentStore } == true
       return cluster.hosts[host].processes != nil
         && (host == trialHost && tasks.isEmpty

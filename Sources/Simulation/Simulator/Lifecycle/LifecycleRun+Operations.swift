@@ -10,54 +10,54 @@ enum LifecycleOperation: CaseIterable {
 extension LifecycleRun {
   mutating func startCluster() {
     cluster.certificateSettings.leafValidity =
-      .seconds(86_400) * (pick([90, 365, 365, 730]) ?? 365)
+      .seconds(86_400) * (randomElement([90, 365, 365, 730]) ?? 365)
     cluster.certificateSettings.caValidity =
-      cluster.certificateSettings.leafValidity * (4 + random.below(3))
-    cluster.hasSingleCA = random.chance(Ratio(1, in: 5))
-    cluster.hasAPIAddress = random.chance(Ratio(1, in: 2))
+      cluster.certificateSettings.leafValidity * (4 + random.randomBelow(3))
+    cluster.hasSingleCA = random.randomBool(Probability(1, in: 5))
+    cluster.hasAPIAddress = random.randomBool(Probability(1, in: 2))
     let host = addHost()
     (expected, tasks) = ([host], [.initialize(host)])
   }
 
   /// Does nothing if the operation is impossible in this cluster.
   mutating func start(_ operation: LifecycleOperation) {
-    guard let control = pick(expected(with: .controlPlane)) else { return }
-    let other = pick(expected.filter { $0 != control })
-    let hasSpareMember = expected(with: .store).count >= 3
-    let mayFail = other.flatMap { hasSpareMember || !isStore($0) ? $0 : nil }
+    guard let control = randomElement(expectedHosts(with: .controlPlane)) else { return }
+    let other = randomElement(expected.filter { $0 != control })
+    let hasSpareMember = expectedHosts(with: .store).count >= 3
+    let mayFail = other.flatMap { hasSpareMember || !hasStoreRole($0) ? $0 : nil }
     switch operation {
     case .join:
       guard expected.count < 6 else { return }
       let choices: [HostRoles] = [.all, .all, .all, .node, .node, .store, .controlPlane]
       let host = addHost()
       expected.append(host)
-      tasks = [.join(host, through: control, roles: pick(choices) ?? .all, replacing: nil)]
+      tasks = [.join(host, through: control, roles: randomElement(choices) ?? .all, replacing: nil)]
     case .leave:
-      guard let other, !isStore(other) || expected(with: .store).count > 1 else { return }
+      guard let other, !hasStoreRole(other) || expectedHosts(with: .store).count > 1 else { return }
       expected.removeAll { $0 == other }
       tasks = [.reset(other, isForced: false)]
     case .loseHost:
       guard let mayFail else { return }
-      destroy(mayFail)
+      destroyHost(mayFail)
       tasks = [.remove(cluster.hosts[mayFail].name, on: control)]
     case .replaceHost:
       guard let mayFail, let old = cluster.hosts[mayFail].files.plan else { return }
-      destroy(mayFail)
+      destroyHost(mayFail)
       cluster.hosts.append(ModelHost(name: old.name, address: old.address))
       let host = cluster.hosts.count - 1
       expected.append(host)
       tasks = [.join(host, through: control, roles: old.roles, replacing: old.uid)]
     case .loseMemberData:
-      guard let mayFail, isStore(mayFail) else { return }
+      guard let mayFail, hasStoreRole(mayFail) else { return }
       (cluster.hosts[mayFail].processes, cluster.hosts[mayFail].files.member) = (nil, nil)
       tasks = [.up(mayFail)]
-    case .rotate: tasks = Array(repeating: .rotate(control), count: 1 + random.below(3))
+    case .rotate: tasks = Array(repeating: .rotate(control), count: 1 + random.randomBelow(3))
     case .upgrade: startUpgrade()
-    case .wait: advanceClocks()
+    case .wait: jumpClocksForward()
     case .backUp: tasks = [.backUp(control)]
     case .restoreOnNewHost: startRestoreOnNewHost(control)
     case .trialRestore: if usableBackup(control) != nil { startTrialRestore() }
-    case .restoreInPlace: if isStore(control) { startRestoreInPlace(on: control) }
+    case .restoreInPlace: if hasStoreRole(control) { startRestoreInPlace(on: control) }
     }
   }
 
@@ -66,21 +66,21 @@ extension LifecycleRun {
     for host in expected { cluster.hosts[host].installedVersion = version }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
     tasks = (servers + expected.filter { !servers.contains($0) }).map { .upgrade($0) }
-    if let host = pick(expected), random.chance(Ratio(1, in: 2)) {
+    if let host = randomElement(expected), random.randomBool(Probability(1, in: 2)) {
       tasks += [.rollBack(host), .upgrade(host)]
     }
   }
 
   /// All clocks jump ahead, as after a long power failure. The manual says that a cluster does not
   /// recover if its CAs expire meanwhile.
-  private mutating func advanceClocks() {
+  private mutating func jumpClocksForward() {
     let day: Int64 = 86_400_000
     guard let end = cluster.hosts[expected[0]].files.caBundle?.signer.lifetime.end else {
       return
     }
-    let time = cluster.now.milliseconds + day * Int64(30 + random.below(1500))
+    let time = cluster.now.milliseconds + day * Int64(30 + random.randomBelow(1500))
     cluster.now = max(cluster.now, WallTime(milliseconds: min(time, end.milliseconds - 30 * day)))
-    guard random.chance(Ratio(1, in: 2)) else { return }
+    guard random.randomBool(Probability(1, in: 2)) else { return }
     for host in expected { powerOff(host) }
   }
 
@@ -90,7 +90,7 @@ extension LifecycleRun {
   private func usableBackup(_ control: Int) -> ModelBackup? {
     guard let signer = cluster.hosts[control].files.caBundle?.signer,
       cluster.backup?.store.caBundle?.signer == signer,
-      !signer.lifetime.isOverdue(at: cluster.now)
+      !signer.lifetime.isRenewalOverdue(at: cluster.now)
     else { return nil }
     return cluster.backup
   }
@@ -106,7 +106,7 @@ extension LifecycleRun {
   private mutating func startRestoreOnNewHost(_ control: Int) {
     guard let backup = usableBackup(control) else { return }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
-    for server in servers { destroy(server) }
+    for server in servers { destroyHost(server) }
     let (nodes, host) = (expected, addHost())
     let address = cluster.hosts[host].address
     abandonStores(for: backup)
@@ -117,7 +117,7 @@ extension LifecycleRun {
     }
     let returning = servers.filter { server in
       cluster.hosts[server].files.plan.map(backup.files.servers.contains) == true
-        && random.chance(Ratio(2, in: 3))
+        && random.randomBool(Probability(2, in: 3))
     }
     tasks =
       [.restore(host)] + removed.map { .remove($0.name, on: host) }
@@ -126,7 +126,7 @@ extension LifecycleRun {
 
   private mutating func startRestoreInPlace(on host: Int) {
     guard let backup = cluster.backup else { return }
-    let others = expected(with: .store).filter { $0 != host }
+    let others = expectedHosts(with: .store).filter { $0 != host }
     abandonStores(for: backup)
     tasks =
       others.map { .down($0) } + [.restore(host)]
@@ -141,15 +141,15 @@ extension LifecycleRun {
 
   // MARK: - Hosts
 
-  func expected(with role: HostRoles) -> [Int] {
+  func expectedHosts(with role: HostRoles) -> [Int] {
     expected.filter { cluster.hosts[$0].roles.contains(role) }
   }
 
-  mutating func pick<Choice>(_ choices: [Choice]) -> Choice? {
-    choices.isEmpty ? nil : choices[random.below(choices.count)]
+  mutating func randomElement<Choice>(_ choices: [Choice]) -> Choice? {
+    choices.isEmpty ? nil : choices[random.randomBelow(choices.count)]
   }
 
-  private func isStore(_ host: Int) -> Bool { cluster.hosts[host].roles.contains(.store) }
+  private func hasStoreRole(_ host: Int) -> Bool { cluster.hosts[host].roles.contains(.store) }
 
   private mutating func addHost() -> Int {
     let index = cluster.hosts.count
@@ -158,7 +158,7 @@ extension LifecycleRun {
     return index
   }
 
-  mutating func destroy(_ host: Int) {
+  mutating func destroyHost(_ host: Int) {
     powerOff(host)
     cluster.hosts[host].isDestroyed = true
     expected.removeAll { $0 == host }

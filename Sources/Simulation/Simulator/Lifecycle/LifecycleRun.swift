@@ -60,14 +60,14 @@ struct LifecycleRun {
 
   /// Runs the actor until it has changed something, and returns that effect. Returns nil if it has
   /// finished or failed first.
-  mutating func advance(_ actor: Actor) -> ModelEffect? {
+  mutating func runUntilNextChange(_ actor: Actor) -> ModelEffect? {
     var queue = queues.removeValue(forKey: actor) ?? firstEffects(of: actor)
     while let effect = queue.popLast() {
       let changes = cluster.changes
       do {
         queue += try effect.run(&cluster).reversed()
       } catch {
-        fail(actor, at: effect, with: error)
+        handleFailure(actor, at: effect, with: error)
         return nil
       }
       guard cluster.changes != changes else { continue }
@@ -98,7 +98,7 @@ struct LifecycleRun {
   }
 
   /// The operator follows the advice of an error.
-  private mutating func fail(_ actor: Actor, at effect: ModelEffect, with error: any Error) {
+  private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error) {
     guard case .command(let host) = actor else { return }
     log?("\(cluster.hosts[host].name) failed at \(effect.step): \(error)")
     lastError = error
@@ -116,7 +116,7 @@ struct LifecycleRun {
       let (changes, remaining, wasIdle) = (cluster.changes, tasks.count, queues.isEmpty)
       for host in cluster.hosts.indices { cluster.startMember(on: host) }
       for actor in actors where isAlive(actor) {
-        while advance(actor) != nil, isAlive(actor) {}
+        while runUntilNextChange(actor) != nil, isAlive(actor) {}
       }
       runTasks()
       if wasIdle, cluster.changes == changes, tasks.count == remaining { return true }
@@ -125,7 +125,7 @@ struct LifecycleRun {
   }
 
   /// Runs each of the given tasks once, or twice if its error gives advice.
-  mutating func attempt(_ repairs: [LifecycleTask]) {
+  mutating func attemptRepairs(_ repairs: [LifecycleTask]) {
     let waiting = tasks
     for repair in repairs {
       tasks = [repair]
@@ -138,7 +138,7 @@ struct LifecycleRun {
   /// Runs the tasks until one fails.
   private mutating func runTasks() {
     while let actor = command, case let count = tasks.count {
-      while advance(actor) != nil {}
+      while runUntilNextChange(actor) != nil {}
       if tasks.count == count { return }
     }
   }
@@ -152,8 +152,8 @@ struct LifecycleRun {
   }
 
   /// Writes through the API server of a host, if its store responds.
-  mutating func write(through host: Int) {
-    guard cluster.hosts[host].runsAgent, let store = try? cluster.store(for: host),
+  mutating func writeUserValue(through host: Int) {
+    guard cluster.hosts[host].runsAgent, let store = try? cluster.storeIndex(for: host),
       store >= firstCurrentStore
     else { return }
     acknowledged = cluster.nextID()
@@ -180,7 +180,7 @@ struct LifecycleRun {
     guard !cluster.hosts[host].isPowered, !cluster.hosts[host].isDestroyed else { return }
     log?("power on \(cluster.hosts[host].name)")
     cluster.hosts[host].isPowered = true
-    queues[.boot(host)] = [ModelCluster.start(host, waits: false)]
+    queues[.boot(host)] = [ModelCluster.startHostEffect(host, waits: false)]
   }
 
   private mutating func stopAgent(on host: Int) {

@@ -31,16 +31,16 @@ public enum LifecycleSimulation {
   ) -> Report {
     var (run, report) = (LifecycleRun(seed: seed), Report())
     (run.cluster.bug, run.log) = (plantedBug.flatMap(LifecycleBug.init), log)
-    let crashed = run.random.below(operationCount)
+    let crashed = run.random.randomBelow(operationCount)
     for index in 0..<operationCount where report.violations.isEmpty {
       let name = startOperation(index, in: &run)
       log?("== \(name): \(run.tasks)")
       report.operations += 1
-      if let violation = operate(&run, crashesEverywhere: index == crashed, &report) {
+      if let violation = runOperation(&run, crashesEverywhere: index == crashed, &report) {
         report.violations = ["operation \(index) (\(name)): \(violation)"]
       }
       for host in run.cluster.hosts.indices where !run.expected.contains(host) {
-        if !run.cluster.hosts[host].isDestroyed { run.destroy(host) }
+        if !run.cluster.hosts[host].isDestroyed { run.destroyHost(host) }
       }
     }
     report.trace = run.trace.value
@@ -56,55 +56,55 @@ public enum LifecycleSimulation {
     let early: [LifecycleOperation] = [.join, .join, .join, .backUp]
     while true {
       let choices = index < 5 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
-      let operation = run.pick(choices) ?? .join
+      let operation = run.randomElement(choices) ?? .join
       run.start(operation)
       if !run.tasks.isEmpty || operation == .wait { return "\(operation)" }
     }
   }
 
-  private static func operate(
+  private static func runOperation(
     _ run: inout LifecycleRun, crashesEverywhere: Bool, _ report: inout Report
   ) -> String? {
-    let faultRate = run.pick([0, 1, 3, 10] as [UInt64]) ?? 0
+    let faultRate = run.randomElement([0, 1, 3, 10] as [UInt64]) ?? 0
     var remaining = decisionCount
     while remaining > 0 {
       // The host agents are scheduled less often after the operator has finished.
       remaining -= run.tasks.isEmpty ? 3 : 1
-      if run.random.chance(Ratio(faultRate, in: 100)) {
+      if run.random.randomBool(Probability(faultRate, in: 100)) {
         run.injectFault()
         report.faults += 1
       }
-      if run.random.chance(Ratio(1, in: 10)), let host = run.pick(run.expected) {
-        run.write(through: host)
+      if run.random.randomBool(Probability(1, in: 10)), let host = run.randomElement(run.expected) {
+        run.writeUserValue(through: host)
       }
-      let command = run.random.chance(Ratio(1, in: 4)) ? run.command : nil
-      guard let actor = command ?? run.pick(run.actors), let effect = run.advance(actor) else {
+      let command = run.random.randomBool(Probability(1, in: 4)) ? run.command : nil
+      guard let actor = command ?? run.randomElement(run.actors), let effect = run.runUntilNextChange(actor) else {
         continue
       }
       report.effects += 1
       if let violation = run.cluster.violation { return violation }
       for losesPower in crashesEverywhere ? [false, true] : [] {
         report.crashes += 1
-        guard let violation = crash(run, actor, losesPower: losesPower) else { continue }
+        guard let violation = violationAfterCrash(run, actor, losesPower: losesPower) else { continue }
         let name = run.cluster.hosts[actor.host].name
         return
           "\(losesPower ? "power failure" : "kill") on \(name) after \(effect.step): \(violation)"
       }
     }
-    return run.finish()
+    return run.finishAndCheckInvariants()
   }
 
   /// Continues a copy of the run with a crash. Only a copy that fails is logged.
-  private static func crash(_ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool)
+  private static func violationAfterCrash(_ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool)
     -> String?
   {
-    func finish(isLogged: Bool) -> String? {
+    func finishCopyOfRun(isLogged: Bool) -> String? {
       var copy = run
       if !isLogged { copy.log = nil }
-      for host in copy.expected { copy.write(through: host) }
+      for host in copy.expected { copy.writeUserValue(through: host) }
       if losesPower { copy.powerOff(actor.host) } else { copy.kill(actor) }
-      return copy.finish()
+      return copy.finishAndCheckInvariants()
     }
-    return finish(isLogged: false) == nil ? nil : finish(isLogged: true)
+    return finishCopyOfRun(isLogged: false) == nil ? nil : finishCopyOfRun(isLogged: true)
   }
 }

@@ -38,15 +38,15 @@ enum LifecycleTask {
     ModelEffect(self) { cluster in
       let isJoined = cluster.hosts[host].files.plan != nil
       switch self {
-      case .initialize: return isJoined ? [ModelCluster.start(host)] : try cluster.initialize(host)
+      case .initialize: return isJoined ? [ModelCluster.startHostEffect(host)] : try cluster.initialize(host)
       case .join(_, let server, let roles, let uid):
-        if isJoined { return [ModelCluster.start(host)] }
+        if isJoined { return [ModelCluster.startHostEffect(host)] }
         return try cluster.join(host, through: server, roles: roles, replacing: uid)
-      case .up: return [ModelCluster.start(host)]
+      case .up: return [ModelCluster.startHostEffect(host)]
       case .down: cluster.hosts[host].processes = nil
-      case .reset(_, let isForced): return try cluster.reset(host, isForced: isForced)
-      case .remove(let name, _): return try cluster.remove(name, on: host)
-      case .rotate: return try cluster.rotate(on: host, isRequested: true)
+      case .reset(_, let isForced): return try cluster.resetHost(host, isForced: isForced)
+      case .remove(let name, _): return try cluster.removeHost(name, on: host)
+      case .rotate: return try cluster.rotateCA(on: host, isRequested: true)
       case .replaceAuthorities(_, let others):
         return cluster.replaceCAs(on: host, copyingTo: others)
       case .upgrade: return try cluster.upgrade(host)
@@ -57,12 +57,12 @@ enum LifecycleTask {
       case .openFirewall:
         cluster.hosts[host].isFirewalled = false
       case .ignoreRestore:
-        cluster.updateConflict(on: host) { $0.ignoreRestore(now: $1) }
-        return [ModelCluster.start(host)]
+        cluster.updateRestoreConflict(on: host) { $0.ignoreRestore(now: $1) }
+        return [ModelCluster.startHostEffect(host)]
       case .powerOn:
         cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 1000)
         (cluster.hosts[host].isPowered, cluster.hosts[host].isDestroyed) = (true, false)
-        return [ModelCluster.start(host, waits: false)]
+        return [ModelCluster.startHostEffect(host, waits: false)]
       }
       return []
     }

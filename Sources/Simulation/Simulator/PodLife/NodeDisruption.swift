@@ -9,8 +9,8 @@ enum NodeDisruption: CaseIterable {
 
   static var settings: EvictionSettings {
     var settings = EvictionSettings()
-    settings.hard[.memory] = Threshold("10%")
-    settings.soft[.memory] = Threshold("20%")
+    settings.hard[.memory] = EvictionThreshold("10%")
+    settings.soft[.memory] = EvictionThreshold("20%")
     settings.softPeriods[.memory] = .milliseconds(500)
     settings.podGraceSecondsMax = 10
     return settings
@@ -19,7 +19,7 @@ enum NodeDisruption: CaseIterable {
   /// The event that reports the condition. It is sent repeatedly, as on a real host.
   var event: HollowNode.Event {
     if self == .shutdown {
-      return .shutdown(NodeShutdown(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
+      return .shutdown(NodeShutdownRequest(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
     }
     let available = AvailableResource(available: self == .hardPressure ? 5 : 15, capacity: 100)
     return .resourcesMeasured(

@@ -3,7 +3,7 @@ import EtcdAPI
 
 /// A model key space that serves the calls and watches of one agent. It has no faults and its
 /// leases never expire; the control plane simulation covers those.
-struct NodeStore {
+struct NodeModelStore {
   private var model = ModelStore()
   private var history: [Event] = []
   private var watches: [(id: StoreWatchID, request: WatchCreateRequest)] = []

@@ -46,7 +46,7 @@ struct PodLifecycleChecker {
   }
 
   /// Compares a converged pod with the user's edits.
-  func difference(
+  func convergenceViolation(
     _ node: HollowNode, status: CoreV1.PodStatus?, from editCounts: PodScript.EditCounts
   )
     -> String?
@@ -62,9 +62,9 @@ struct PodLifecycleChecker {
         continue
       }
       let isAsEdited =
-        containerStatus.image == PodScript.image(editCounts)
+        containerStatus.image == PodScript.imageName(editCounts)
         && containerStatus.resources?.limits.json["memory"]?.string
-          == PodScript.memory(editCounts)
+          == PodScript.memoryQuantity(editCounts)
       guard running.contains(name), containerStatus.ready, script.isProcess || isAsEdited
       else {
         return "\(name) is \(containerStatus.value.text())"
@@ -74,7 +74,7 @@ struct PodLifecycleChecker {
     let parts = node.host.podResources[uid]
     guard status.podIP == parts?.address ?? "" else { return "another address is reported" }
     guard case .files(let files)? = parts?.volumes?.volumes.first?.backing,
-      files["a"]?.bytes.text == PodScript.text(editCounts)
+      files["a"]?.bytes.text == PodScript.configMapText(editCounts)
     else { return "the volume lacks the ConfigMap's last text" }
     return nil
   }
@@ -100,7 +100,7 @@ struct PodLifecycleChecker {
     // A new image stops a container too, and does not wait for Services.
     guard let desiredState = node.desiredState(uid),
       desiredState.failure?.disruption?.drains == true,
-      editCounts[.changeImage] == nil, Self.has("Ready", status)
+      editCounts[.changeImage] == nil, Self.isConditionTrue("Ready", status)
     else { return nil }
     let stopped = node.runtime.running.map(\.container).filter(script.mainContainers.contains)
       .first { desiredState[$0]?.stop != nil }
@@ -109,7 +109,7 @@ struct PodLifecycleChecker {
 
   /// Checks that the control plane was notified of the pod's upcoming termination.
   func checkDisruptionAnnounced(status: CoreV1.PodStatus?) -> String? {
-    let isAnnounced = Self.has("DisruptionTarget", status) || status.map(Self.isTerminal) == true
+    let isAnnounced = Self.isConditionTrue("DisruptionTarget", status) || status.map(Self.isTerminal) == true
     return isAnnounced ? nil : "no end is announced: \(status?.value.text() ?? "")"
   }
 
@@ -121,9 +121,9 @@ struct PodLifecycleChecker {
     if disruption == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
     let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
     guard let status, !status.reason.isEmpty else { return mayEnd ? nil : "the end has no reason" }
-    let isMarked = Self.has("DisruptionTarget", status) || status.containerStatuses.isEmpty
+    let isMarked = Self.isConditionTrue("DisruptionTarget", status) || status.containerStatuses.isEmpty
     return disruption.reasons.contains(status.reason) && isMarked
-      ? nil : "it ended as \(GoText.quoted(status.reason))"
+      ? nil : "it ended as \(GoStringFormatting.quoted(status.reason))"
   }
 
   /// Checks that nothing remains of a pod whose key was deleted.
@@ -141,7 +141,7 @@ struct PodLifecycleChecker {
     return node.host.podResources[uid].map { "\($0) is left" }
   }
 
-  private static func has(_ condition: String, _ status: CoreV1.PodStatus?) -> Bool {
+  private static func isConditionTrue(_ condition: String, _ status: CoreV1.PodStatus?) -> Bool {
     status?.conditions.isTrue(condition) == true
   }
 

@@ -21,10 +21,10 @@ struct PodLifecycleRun {
   private let confirmsDrain: Bool
   private var isDisrupted = false
   private let downtime: Duration
-  private let keys = NodeKeys(node: "n1")
+  private let keys = NodeStoreKeys(node: "n1")
   private var checker: PodLifecycleChecker
   private var node: HollowNode
-  private var store = NodeStore()
+  private var store = NodeModelStore()
   private var editCounts = PodScript.EditCounts()
   private var now = Instant(nanoseconds: 0)
   private var tickAt: Instant?
@@ -41,19 +41,19 @@ struct PodLifecycleRun {
     var random = PRNG(seed: seed ^ 0x90D_11FE)
     self.crash = crash
     script = PodScript(random: &random)
-    downtime = .milliseconds(1 + random.below([10, 3_000][random.below(2)]))
+    downtime = .milliseconds(1 + random.randomBelow([10, 3_000][random.randomBelow(2)]))
     var configuration = HollowNode.Configuration(node: keys.node, seed: random.next())
     configuration.agent.isHollow = false
-    configuration.host.delayMillisecondsMax = [0, 30, 30][random.below(3)]
-    configuration.host.failures = random.chance(Ratio(1, in: 3)) ? Ratio(1, in: 6) : .never
-    configuration.runtime.unobservedExits = random.chance(Ratio(1, in: 3)) ? .always : .never
-    let hasExits = script.restartPolicy != "Always" && random.chance(Ratio(1, in: 2))
-    configuration.runtime.exits = hasExits ? Ratio(1, in: 2) : .never
+    configuration.host.delayMillisecondsMax = [0, 30, 30][random.randomBelow(3)]
+    configuration.host.failures = random.randomBool(Probability(1, in: 3)) ? Probability(1, in: 6) : .never
+    configuration.runtime.unobservedExits = random.randomBool(Probability(1, in: 3)) ? .always : .never
+    let hasExits = script.restartPolicy != "Always" && random.randomBool(Probability(1, in: 2))
+    configuration.runtime.exits = hasExits ? Probability(1, in: 2) : .never
     configuration.runtime.runMillisecondsMax = 500
     configuration.agent.eviction = NodeDisruption.settings
     let disruptions = NodeDisruption.allCases
-    disruption = random.chance(Ratio(1, in: 2)) ? disruptions[random.below(disruptions.count)] : nil
-    confirmsDrain = random.chance(Ratio(1, in: 2))
+    disruption = random.randomBool(Probability(1, in: 2)) ? disruptions[random.randomBelow(disruptions.count)] : nil
+    confirmsDrain = random.randomBool(Probability(1, in: 2))
     checker = PodLifecycleChecker(script: script, mayLoseContainers: hasExits)
     var fatalEffect: Int?
     switch crash {
@@ -69,25 +69,25 @@ struct PodLifecycleRun {
 
   /// Runs the script and returns the first violation, or nil.
   mutating func run() -> String? {
-    let desired = keys.desiredPod(PodScript.uid)
-    store[desired] = script.desired(editCounts)
+    let desired = keys.desiredPodKey(PodScript.uid)
+    store[desired] = script.desiredPodJSON(editCounts)
     for (pause, edit) in script.edits {
       advanceTime(pause)
       editCounts[edit, default: 0] += 1
       if edit == .writeConfigMap {
-        store[PodScript.configMap] = Bytes(#"{"data":{"a":"\#(PodScript.text(editCounts))"}}"#)
+        store[PodScript.configMap] = Bytes(#"{"data":{"a":"\#(PodScript.configMapText(editCounts))"}}"#)
       } else {
-        store[desired] = script.desired(editCounts)
+        store[desired] = script.desiredPodJSON(editCounts)
       }
     }
     if let lifetime = script.lifetime {
       advanceTime(lifetime)
     } else {
-      waitUntilValid { $0.checker.difference($0.node, status: $0.status, from: $0.editCounts) }
+      waitUntilValid { $0.checker.convergenceViolation($0.node, status: $0.status, from: $0.editCounts) }
     }
     if let disruption { disrupt(disruption) }
     if !script.isDeletedByForce {
-      store[desired] = script.desired(editCounts, isDeleted: true)
+      store[desired] = script.desiredPodJSON(editCounts, isDeleted: true)
       waitUntilValid { $0.checker.checkTerminated($0.node, status: $0.status) }
     }
     store[desired] = nil
@@ -101,7 +101,7 @@ struct PodLifecycleRun {
     isDisrupted = true
     if confirmsDrain {
       waitUntilValid { $0.checker.checkDisruptionAnnounced(status: $0.status) }
-      store[keys.desiredPod(PodScript.uid)] = script.desired(editCounts, isDrained: true)
+      store[keys.desiredPodKey(PodScript.uid)] = script.desiredPodJSON(editCounts, isDrained: true)
     }
     waitUntilValid {
       $0.checker.checkDisruptionReason($0.node, status: $0.status, after: disruption)
@@ -110,7 +110,7 @@ struct PodLifecycleRun {
   }
 
   private var status: CoreV1.PodStatus? {
-    guard let report = store[keys.actualPod(PodScript.uid)] else { return nil }
+    guard let report = store[keys.actualPodKey(PodScript.uid)] else { return nil }
     do throws(JSONError) {
       return try JSONValue(parsing: report)["status"].map(CoreV1.PodStatus.init(value:))
     } catch {
@@ -149,7 +149,7 @@ struct PodLifecycleRun {
   private mutating func deliver(_ event: HollowNode.Event) {
     var effects: [HollowNode.Effect] = []
     let wall = WallTime(milliseconds: 1_767_225_600_000 + now.milliseconds)
-    node.step([event], at: Moment(instant: now, wall: wall), into: &effects)
+    node.step([event], at: ClockReading(instant: now, wall: wall), into: &effects)
     for effect in effects {
       switch effect {
       case .store(let effect): store.perform(effect)

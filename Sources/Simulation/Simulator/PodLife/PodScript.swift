@@ -29,35 +29,35 @@ struct PodScript {
   static let configMap = Bytes("/registry/configmaps/default/settings")
 
   init(random: inout PRNG) {
-    isProcess = random.chance(Ratio(1, in: 6))
-    restartPolicy = ["Always", "Always", "OnFailure", "Never"][random.below(4)]
-    initContainers = (0..<random.below(3)).map { ("init-\($0)", random.chance(Ratio(1, in: 2))) }
-    mainContainers = (0...random.below(2)).map { "main-\($0)" }
-    hasHooks = random.chance(Ratio(1, in: 2))
-    lifetime = random.chance(Ratio(1, in: 3)) ? .milliseconds(random.below(200)) : nil
-    isDeletedByForce = random.chance(Ratio(1, in: 3))
-    let extraEdits = (0..<(isProcess ? 0 : random.below(3))).map { _ in
-      Edit.allCases[random.below(Edit.allCases.count)]
+    isProcess = random.randomBool(Probability(1, in: 6))
+    restartPolicy = ["Always", "Always", "OnFailure", "Never"][random.randomBelow(4)]
+    initContainers = (0..<random.randomBelow(3)).map { ("init-\($0)", random.randomBool(Probability(1, in: 2))) }
+    mainContainers = (0...random.randomBelow(2)).map { "main-\($0)" }
+    hasHooks = random.randomBool(Probability(1, in: 2))
+    lifetime = random.randomBool(Probability(1, in: 3)) ? .milliseconds(random.randomBelow(200)) : nil
+    isDeletedByForce = random.randomBool(Probability(1, in: 3))
+    let extraEdits = (0..<(isProcess ? 0 : random.randomBelow(3))).map { _ in
+      Edit.allCases[random.randomBelow(Edit.allCases.count)]
     }
     for edit in [.writeConfigMap] + extraEdits {
-      edits.append((.milliseconds(random.below([10, 200, 2_000][random.below(3)])), edit))
+      edits.append((.milliseconds(random.randomBelow([10, 200, 2_000][random.randomBelow(3)])), edit))
     }
   }
 
-  static func image(_ editCounts: EditCounts) -> String { "web:\(editCounts[.changeImage] ?? 0)" }
-  static func memory(_ editCounts: EditCounts) -> String { "\(64 + (editCounts[.resize] ?? 0))Mi" }
-  static func text(_ editCounts: EditCounts) -> String {
+  static func imageName(_ editCounts: EditCounts) -> String { "web:\(editCounts[.changeImage] ?? 0)" }
+  static func memoryQuantity(_ editCounts: EditCounts) -> String { "\(64 + (editCounts[.resize] ?? 0))Mi" }
+  static func configMapText(_ editCounts: EditCounts) -> String {
     "text \(editCounts[.writeConfigMap] ?? 0)"
   }
 
   /// The pod as the dispatcher would write it.
-  func desired(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes
+  func desiredPodJSON(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes
   {
     var spec = CoreV1.PodSpec { $0.restartPolicy = restartPolicy }
     spec.initContainers = initContainers.map {
-      container($0.name, [:], restartPolicy: $0.isSidecar ? "Always" : nil)
+      containerSpec($0.name, [:], restartPolicy: $0.isSidecar ? "Always" : nil)
     }
-    spec.containers = mainContainers.map { container($0, editCounts) }
+    spec.containers = mainContainers.map { containerSpec($0, editCounts) }
     spec.ephemeralContainers = (0..<(editCounts[.debug] ?? 0)).map { index in
       .init { ($0.name, $0.image) = ("debug-\(index)", "shell") }
     }
@@ -74,15 +74,15 @@ struct PodScript {
     return Bytes(pod.text())
   }
 
-  private func container(_ name: String, _ editCounts: EditCounts, restartPolicy: String? = nil)
+  private func containerSpec(_ name: String, _ editCounts: EditCounts, restartPolicy: String? = nil)
     -> CoreV1.Container
   {
     var container = CoreV1.Container { $0.name = name }
-    container.image = isProcess ? "none" : Self.image(editCounts)
+    container.image = isProcess ? "none" : Self.imageName(editCounts)
     container.command = ["serve"]
     container.restartPolicy = restartPolicy
     container.envFrom = [.init { $0.configMapRef = .init { $0.name = "settings" } }]
-    container.resources.limits.json["memory"] = .string(Self.memory(editCounts))
+    container.resources.limits.json["memory"] = .string(Self.memoryQuantity(editCounts))
     if !isProcess {
       container.volumeMounts = [.init { ($0.name, $0.mountPath) = ("files", "/files") }]
     }

@@ -4,7 +4,7 @@ import Protobuf
 
 /// A description of a change of users, roles or the enabled state, for the log. It never contains
 /// a password or a hash.
-public struct AuthAudit: Hashable, Sendable {
+public struct AuthAuditEntry: Hashable, Sendable {
   /// The change, such as "added a user".
   public let action: String
   public private(set) var user: String?

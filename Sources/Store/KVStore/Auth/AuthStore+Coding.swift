@@ -46,15 +46,15 @@ extension AuthStore {
     for record in roleRecords { buffer.write(prefixed: record.encoded) }
   }
 
-  init(from reader: inout FormatReader) throws(KVFormatError) {
+  init(from reader: inout KVFormatReader) throws(KVFormatError) {
     self.init()
     isEnabled = try reader.readUInt8() != 0
     revision = try reader.readVarint()
     guard revision < 1 << 62 else { throw .outOfRange(revision, offset: reader.offset) }
     disabledRevision = try reader.readVarint()
-    tokenSecret = try reader.readPrefixed().detached
+    tokenSecret = try reader.readLengthPrefixedBytes().detached
     for _ in 0..<(try reader.readCount(itemBytesMin: 2)) {
-      let (passwordRevision, record) = (try reader.readVarint(), try reader.readPrefixed())
+      let (passwordRevision, record) = (try reader.readVarint(), try reader.readLengthPrefixedBytes())
       do throws(ProtobufError) {
         try insert(user: record, passwordRevision: passwordRevision)
       } catch {
@@ -62,7 +62,7 @@ extension AuthStore {
       }
     }
     for _ in 0..<(try reader.readCount(itemBytesMin: 1)) {
-      let record = try reader.readPrefixed()
+      let record = try reader.readLengthPrefixedBytes()
       do throws(ProtobufError) {
         try insert(role: record)
       } catch {

@@ -56,49 +56,49 @@ struct AuthStore {
     disabledRevision = revision
   }
 
-  mutating func add(_ request: AuthUserAddRequest) throws(AuthError) {
+  mutating func addUser(_ request: AuthUserAddRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard !name.isEmpty else { throw .userNameEmpty }
     guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
     guard users[name] == nil else { throw .userExists }
     let hasNoPassword = request.options?.noPassword ?? false
-    let hash = hasNoPassword ? Bytes() : try Self.hash(request.hashedPassword)
+    let hash = hasNoPassword ? Bytes() : try Self.decodePasswordHash(request.hashedPassword)
     revision += 1
     users[name] = User(passwordHash: hash, hasNoPassword: hasNoPassword, passwordRevision: revision)
   }
 
-  mutating func delete(_ request: AuthUserDeleteRequest) throws(AuthError) {
+  mutating func deleteUser(_ request: AuthUserDeleteRequest) throws(AuthError) {
     let name = Bytes(request.name)
     if isEnabled, name == Self.root { throw .invalidManagement }
     guard users.removeValue(forKey: name) != nil else { throw .userNotFound }
     revision += 1
   }
 
-  mutating func change(_ request: AuthUserChangePasswordRequest) throws(AuthError) {
+  mutating func changePassword(_ request: AuthUserChangePasswordRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard var user = users[name] else { throw .userNotFound }
-    if !user.hasNoPassword { user.passwordHash = try Self.hash(request.hashedPassword) }
+    if !user.hasNoPassword { user.passwordHash = try Self.decodePasswordHash(request.hashedPassword) }
     revision += 1
     user.passwordRevision = revision
     users[name] = user
   }
 
-  private static func hash(_ encoded: String) throws(AuthError) -> Bytes {
+  private static func decodePasswordHash(_ encoded: String) throws(AuthError) -> Bytes {
     guard let hash = Base64.decode(encoded), hash.isEmpty || hash.hasPrefix("$2"), hash.count <= 60
     else { throw .invalidPasswordHash }
     return hash
   }
 
-  mutating func grant(_ request: AuthUserGrantRoleRequest) throws(AuthError) {
+  mutating func grantRole(_ request: AuthUserGrantRoleRequest) throws(AuthError) {
     let (name, role) = (Bytes(request.user), Bytes(request.role))
     guard let granted = users[name]?.roles else { throw .userNotFound }
     guard role == Self.root || roles[role] != nil else { throw .roleNotFound }
     if granted.contains(role) { return }
-    users[name]?.roles.insert(role, at: partition(granted.count) { granted[$0] < role })
+    users[name]?.roles.insert(role, at: binarySearchBoundary(granted.count) { granted[$0] < role })
     revision += 1
   }
 
-  mutating func revoke(_ request: AuthUserRevokeRoleRequest) throws(AuthError) {
+  mutating func revokeRole(_ request: AuthUserRevokeRoleRequest) throws(AuthError) {
     let (name, role) = (Bytes(request.name), Bytes(request.role))
     if isEnabled, name == Self.root, role == Self.root { throw .invalidManagement }
     guard let granted = users[name]?.roles else { throw .userNotFound }
@@ -107,7 +107,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func add(_ request: AuthRoleAddRequest) throws(AuthError) {
+  mutating func addRole(_ request: AuthRoleAddRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard !name.isEmpty else { throw .roleNameEmpty }
     guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
@@ -116,7 +116,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func delete(_ request: AuthRoleDeleteRequest) throws(AuthError) {
+  mutating func deleteRole(_ request: AuthRoleDeleteRequest) throws(AuthError) {
     let role = Bytes(request.role)
     if isEnabled, role == Self.root { throw .invalidManagement }
     guard roles.removeValue(forKey: role) != nil else { throw .roleNotFound }
@@ -126,7 +126,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func grant(_ request: AuthRoleGrantPermissionRequest) throws(AuthError) {
+  mutating func grantPermission(_ request: AuthRoleGrantPermissionRequest) throws(AuthError) {
     guard var permission = request.perm else { throw .permissionNotGiven }
     guard !permission.key.isEmpty,
       !KeyRange(key: permission.key, rangeEnd: permission.rangeEnd).isEmpty
@@ -134,8 +134,8 @@ struct AuthStore {
     let name = Bytes(request.name)
     guard var granted = roles.removeValue(forKey: name) else { throw .roleNotFound }
     (permission.key, permission.rangeEnd) = (permission.key.detached, permission.rangeEnd.detached)
-    let first = partition(granted.count) { granted[$0].key < permission.key }
-    let end = partition(granted.count) { granted[$0].key <= permission.key }
+    let first = binarySearchBoundary(granted.count) { granted[$0].key < permission.key }
+    let end = binarySearchBoundary(granted.count) { granted[$0].key <= permission.key }
     if let same = granted[first..<end].firstIndex(where: { $0.rangeEnd == permission.rangeEnd }) {
       granted[same] = permission
     } else {
@@ -145,7 +145,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func revoke(_ request: AuthRoleRevokePermissionRequest) throws(AuthError) {
+  mutating func revokePermission(_ request: AuthRoleRevokePermissionRequest) throws(AuthError) {
     let name = Bytes(request.role)
     guard let granted = roles[name] else { throw .roleNotFound }
     let remaining = granted.filter { $0.key != request.key || $0.rangeEnd != request.rangeEnd }

@@ -66,10 +66,10 @@ public struct CertificateRoles: Hashable, Sendable {
 
   struct Permission: Hashable, Sendable {
     enum Scope: Hashable, Sendable {
-      case key(Pattern)
-      case prefix(Pattern)
+      case key(KeyPattern)
+      case prefix(KeyPattern)
       case range(Bytes, end: Bytes)
-      case grants(Pattern)
+      case grants(KeyPattern)
     }
 
     let scope: Scope
@@ -78,13 +78,13 @@ public struct CertificateRoles: Hashable, Sendable {
   }
 
   /// A key that may contain `{cn}` once.
-  struct Pattern: Hashable, Sendable {
+  struct KeyPattern: Hashable, Sendable {
     let before: Bytes
     /// The part after `{cn}`, or nil if there is no placeholder.
     let after: Bytes?
 
     /// Substitutes the CN. Returns nil if the pattern does not apply to this CN.
-    func expanded(_ commonName: Bytes) -> Bytes? {
+    func keyForCommonName(_ commonName: Bytes) -> Bytes? {
       guard let after else { return before }
       let name = commonName.array
       if name.isEmpty || name.contains(UInt8(ascii: "/")) { return nil }
@@ -104,7 +104,7 @@ public struct CertificateRoles: Hashable, Sendable {
     var roles: [Role] = []
     for (position, element) in elements.enumerated() {
       let path = "roles[\(position)]"
-      let role = try CertificateRoles.role(element, path)
+      let role = try CertificateRoles.parseRole(element, path)
       if role.name == CertificateRoles.administrator
         || roles.contains(where: { $0.name == role.name })
       {
@@ -116,7 +116,7 @@ public struct CertificateRoles: Hashable, Sendable {
     self.roles = roles
   }
 
-  private static func role(
+  private static func parseRole(
     _ value: JSONValue, _ path: String
   ) throws(CertificateRolesError) -> Role {
     guard case .object(let object) = value, object.count == 2,
@@ -125,12 +125,12 @@ public struct CertificateRoles: Hashable, Sendable {
     else { throw .wrongShape(path: path) }
     var permissions: [Permission] = []
     for (position, element) in elements.enumerated() {
-      permissions.append(try permission(element, "\(path).permissions[\(position)]"))
+      permissions.append(try parsePermission(element, "\(path).permissions[\(position)]"))
     }
     return Role(name: Bytes(name), permissions: permissions)
   }
 
-  private static func permission(
+  private static func parsePermission(
     _ value: JSONValue, _ path: String
   ) throws(CertificateRolesError) -> Permission {
     guard case .object(let object) = value, case .string(let access)? = object["access"] else {
@@ -143,19 +143,19 @@ public struct CertificateRoles: Hashable, Sendable {
     guard ["read", "write", "readwrite"].contains(access) else {
       throw .wrongShape(path: "\(path).access")
     }
-    let scope = try scope(object, path)
+    let scope = try parseScope(object, path)
     if case .grants = scope, access != "read" { throw .wrongShape(path: "\(path).access") }
     return Permission(scope: scope, canRead: access != "write", canWrite: access != "read")
   }
 
-  private static func scope(
+  private static func parseScope(
     _ object: JSONObject, _ path: String
   ) throws(CertificateRolesError) -> Permission.Scope {
     if let grants = object["grants"] {
       guard case .string(let text) = grants, object.count == 2 else {
         throw .wrongShape(path: path)
       }
-      let pattern = try pattern(text, path)
+      let pattern = try parseKeyPattern(text, path)
       if let after = pattern.after, after.isEmpty { throw .unsafePlaceholder(path: path) }
       return .grants(pattern)
     }
@@ -164,8 +164,8 @@ public struct CertificateRoles: Hashable, Sendable {
       guard case .string(let end) = rangeEnd, object["prefix"] == nil else {
         throw .wrongShape(path: path)
       }
-      let start = try pattern(key, path)
-      guard start.after == nil, try pattern(end, path).after == nil else {
+      let start = try parseKeyPattern(key, path)
+      guard start.after == nil, try parseKeyPattern(end, path).after == nil else {
         throw .unsafePlaceholder(path: path)
       }
       guard !key.isEmpty, Bytes(key) < Bytes(end) else { throw .emptyRange(path: path) }
@@ -176,7 +176,7 @@ public struct CertificateRoles: Hashable, Sendable {
       guard case .bool(let flag) = prefix else { throw .wrongShape(path: path) }
       isPrefix = flag
     }
-    let pattern = try pattern(key, path)
+    let pattern = try parseKeyPattern(key, path)
     guard isPrefix else {
       if key.isEmpty { throw .emptyRange(path: path) }
       return .key(pattern)
@@ -186,9 +186,9 @@ public struct CertificateRoles: Hashable, Sendable {
   }
 
   /// Splits at `{cn}`, which must be a complete path component.
-  private static func pattern(
+  private static func parseKeyPattern(
     _ text: String, _ path: String
-  ) throws(CertificateRolesError) -> Pattern {
+  ) throws(CertificateRolesError) -> KeyPattern {
     let bytes = Array(text.utf8)
     let placeholder = Array("{cn}".utf8)
     var offsets: [Int] = []
@@ -198,13 +198,13 @@ public struct CertificateRoles: Hashable, Sendable {
         offsets.append(start)
       }
     }
-    guard let offset = offsets.first else { return Pattern(before: Bytes(bytes), after: nil) }
+    guard let offset = offsets.first else { return KeyPattern(before: Bytes(bytes), after: nil) }
     let before = Bytes(Array(bytes[..<offset]))
     let after = Bytes(Array(bytes[(offset + placeholder.count)...]))
     let slash = UInt8(ascii: "/")
     let isCompleteComponent =
       (before.isEmpty || before[before.count - 1] == slash) && (after.isEmpty || after[0] == slash)
     guard offsets.count == 1, isCompleteComponent else { throw .unsafePlaceholder(path: path) }
-    return Pattern(before: before, after: after)
+    return KeyPattern(before: before, after: after)
   }
 }

@@ -63,79 +63,79 @@ extension KeySpace {
     }
     certificateRolesRevision += 1
     permissionCache.removeAll()
-    recheckAllWatchers()
+    cancelUnauthorizedWatches()
     writer.write(certificateRolesRevision, field: 2)
     writer.writeHeader(revision, field: 3)
   }
 
   // MARK: Checks
 
-  func require(
-    _ access: Access, _ range: KeyRange, _ permissions: Permissions
+  func requireAccess(
+    _ access: KeyAccessMode, _ range: KeyRange, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.covers(range, access) { return }
-    if access == .read && range.isSingle && !liveGrants(range.start, permissions).isEmpty { return }
+    if access == .read && range.isSingle && !existingGrantKeys(range.start, permissions).isEmpty { return }
     throw .permissionDenied
   }
 
   /// The grant keys that exist now and let the client read `key`.
-  func liveGrants(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
+  func existingGrantKeys(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
     permissions.grantKeys(for: key).filter { grant in
       tree.find(grant).map { $0 & KeyTree.uncounted == 0 } ?? false
     }
   }
 
-  func check(_ request: RangeRequest, _ permissions: Permissions) throws(KVError) {
-    try require(.read, KeyRange(key: request.key, rangeEnd: request.rangeEnd), permissions)
+  func checkPermission(_ request: RangeRequest, _ permissions: Permissions) throws(KVError) {
+    try requireAccess(.read, KeyRange(key: request.key, rangeEnd: request.rangeEnd), permissions)
   }
 
   /// A put with a lease requires write access to all keys of the lease, because it can later delete
   /// them (etcd checkLeasePuts). prev_kv requires read access.
-  func check(_ request: PutRequest, _ permissions: Permissions) throws(KVError) {
+  func checkPermission(_ request: PutRequest, _ permissions: Permissions) throws(KVError) {
     let range = KeyRange(key: request.key, rangeEnd: Bytes())
-    try require(.write, range, permissions)
-    if request.prevKv { try require(.read, range, permissions) }
+    try requireAccess(.write, range, permissions)
+    if request.prevKv { try requireAccess(.read, range, permissions) }
     if request.lease != 0, let lease = lessor[request.lease] {
-      try checkKeys(of: lease, .write, permissions)
+      try checkAccessToKeys(of: lease, .write, permissions)
     }
   }
 
-  func check(_ request: DeleteRangeRequest, _ permissions: Permissions) throws(KVError) {
+  func checkPermission(_ request: DeleteRangeRequest, _ permissions: Permissions) throws(KVError) {
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
-    try require(.write, range, permissions)
-    if request.prevKv { try require(.read, range, permissions) }
+    try requireAccess(.write, range, permissions)
+    if request.prevKv { try requireAccess(.read, range, permissions) }
   }
 
   /// Compares require read access. Both branches are checked, regardless of which runs.
-  func check(_ request: TxnRequest, _ permissions: Permissions) throws(KVError) {
+  func checkPermission(_ request: TxnRequest, _ permissions: Permissions) throws(KVError) {
     var leases: Set<Int64> = []
-    try check(request, permissions, checked: &leases)
+    try checkPermission(request, permissions, checked: &leases)
   }
 
   /// Checks the keys of each lease once, however many puts use it.
-  private func check(
+  private func checkPermission(
     _ request: TxnRequest, _ permissions: Permissions, checked leases: inout Set<Int64>
   ) throws(KVError) {
     for compare in request.compare {
-      try require(.read, KeyRange(key: compare.key, rangeEnd: compare.rangeEnd), permissions)
+      try requireAccess(.read, KeyRange(key: compare.key, rangeEnd: compare.rangeEnd), permissions)
     }
     for branch in [request.success, request.failure] {
       for operation in branch {
         switch operation.request {
-        case .range(let range): try check(range, permissions)
+        case .range(let range): try checkPermission(range, permissions)
         case .put(var put):
           if put.lease != 0, !leases.insert(put.lease).inserted { put.lease = 0 }
-          try check(put, permissions)
-        case .deleteRange(let delete): try check(delete, permissions)
-        case .txn(let nested): try check(nested, permissions, checked: &leases)
+          try checkPermission(put, permissions)
+        case .deleteRange(let delete): try checkPermission(delete, permissions)
+        case .txn(let nested): try checkPermission(nested, permissions, checked: &leases)
         case nil: break
         }
       }
     }
   }
 
-  func checkKeys(
-    of lease: Lease, _ access: Access, _ permissions: Permissions
+  func checkAccessToKeys(
+    of lease: Lease, _ access: KeyAccessMode, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.isAdministrator { return }
     // A fast path, because all Events share a lease and every put with it is checked here.
@@ -147,7 +147,7 @@ extension KeySpace {
     }
     // Every key fails with the same error, so the order does not matter.
     for key in lease.keys {
-      try require(access, KeyRange(key: key, rangeEnd: Bytes()), permissions)
+      try requireAccess(access, KeyRange(key: key, rangeEnd: Bytes()), permissions)
     }
   }
 }

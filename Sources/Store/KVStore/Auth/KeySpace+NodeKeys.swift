@@ -7,19 +7,19 @@ extension KeySpace {
     return (role?.permissions ?? []).contains { permission in
       guard permission.canWrite else { return false }
       switch permission.scope {
-      case .key(let pattern): return pattern.expanded(for: key) == key
-      case .prefix(let pattern): return pattern.expanded(for: key).map(key.hasPrefix) ?? false
+      case .key(let pattern): return pattern.expandedKey(for: key) == key
+      case .prefix(let pattern): return pattern.expandedKey(for: key).map(key.hasPrefix) ?? false
       case .range, .grants: return false
       }
     }
   }
 }
 
-extension CertificateRoles.Pattern {
+extension CertificateRoles.KeyPattern {
   /// Expands `{cn}` to the component that the key has at its position. Nil if there is none.
-  fileprivate func expanded(for key: Bytes) -> Bytes? {
+  fileprivate func expandedKey(for key: Bytes) -> Bytes? {
     guard after != nil, key.hasPrefix(before) else { return nil }
     let end = key.firstOffset(from: before.count) { $0 == UInt8(ascii: "/") } ?? key.count
-    return expanded(key[before.count..<end])
+    return keyForCommonName(key[before.count..<end])
   }
 }

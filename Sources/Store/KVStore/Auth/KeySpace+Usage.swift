@@ -45,7 +45,7 @@ extension KeySpace {
       var hasMore = true
       while hasMore {
         values.removeAll(keepingCapacity: true)
-        hasMore = tree.read(&cursor, limit: 256, countedOnly: !withHistory, into: &values)
+        hasMore = tree.readValues(&cursor, limit: 256, countedOnly: !withHistory, into: &values)
         for value in values {
           var ordinal = value & ~KeyTree.uncounted
           while ordinal != 0, let record = log.record(ordinal) {

@@ -35,31 +35,31 @@ extension KeySpace {
     let (wasEnabled, before) = (auth.isEnabled, auth.revision)
     switch change.kind {
     case .offerSecret: break
-    case .enable: try edit(change) { (store, _: AuthEnableRequest) in try store.enable() }
+    case .enable: try editAuthStore(change) { (store, _: AuthEnableRequest) in try store.enable() }
     case .disable: auth.disable()
-    case .addUser: try edit(change) { try $0.add($1 as AuthUserAddRequest) }
-    case .deleteUser: try edit(change) { try $0.delete($1 as AuthUserDeleteRequest) }
-    case .changePassword: try edit(change) { try $0.change($1) }
-    case .grantRole: try edit(change) { try $0.grant($1 as AuthUserGrantRoleRequest) }
-    case .revokeRole: try edit(change) { try $0.revoke($1 as AuthUserRevokeRoleRequest) }
-    case .addRole: try edit(change) { try $0.add($1 as AuthRoleAddRequest) }
-    case .deleteRole: try edit(change) { try $0.delete($1 as AuthRoleDeleteRequest) }
-    case .grantPermission: try edit(change) { try $0.grant($1 as AuthRoleGrantPermissionRequest) }
+    case .addUser: try editAuthStore(change) { try $0.addUser($1 as AuthUserAddRequest) }
+    case .deleteUser: try editAuthStore(change) { try $0.deleteUser($1 as AuthUserDeleteRequest) }
+    case .changePassword: try editAuthStore(change) { try $0.changePassword($1) }
+    case .grantRole: try editAuthStore(change) { try $0.grantRole($1 as AuthUserGrantRoleRequest) }
+    case .revokeRole: try editAuthStore(change) { try $0.revokeRole($1 as AuthUserRevokeRoleRequest) }
+    case .addRole: try editAuthStore(change) { try $0.addRole($1 as AuthRoleAddRequest) }
+    case .deleteRole: try editAuthStore(change) { try $0.deleteRole($1 as AuthRoleDeleteRequest) }
+    case .grantPermission: try editAuthStore(change) { try $0.grantPermission($1 as AuthRoleGrantPermissionRequest) }
     case .revokePermission:
-      try edit(change) { try $0.revoke($1 as AuthRoleRevokePermissionRequest) }
+      try editAuthStore(change) { try $0.revokePermission($1 as AuthRoleRevokePermissionRequest) }
     }
     if auth.tokenSecret.isEmpty, auth.isUsed { auth.tokenSecret = change.secret.detached }
     if auth.isEnabled != wasEnabled || (wasEnabled && auth.revision != before) {
       if !configuration.plantedBug.is(.revokedPermissionKept) { permissionCache.removeAll() }
-      recheckAllWatchers()
+      cancelUnauthorizedWatches()
     }
     writer.writeHeader(revision)
   }
 
-  private mutating func edit<Request: ProtobufMessage>(
+  private mutating func editAuthStore<Request: ProtobufMessage>(
     _ change: AuthChange, _ body: (inout AuthStore, Request) throws -> Void
   ) throws(KVError) {
-    let request: Request = try RequestCheck.decode(change.request)
+    let request: Request = try RequestValidator.decode(change.request)
     do {
       try body(&auth, request)
     } catch {
@@ -68,7 +68,7 @@ extension KeySpace {
   }
 
   /// Writes the response to a query. Users may read their own entry and their own roles.
-  public func respond(
+  public func writeAuthResponse(
     _ query: AuthQuery, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
   ) throws(KVError) {

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 
-enum Access {
+enum KeyAccessMode {
   case read
   case write
 }
@@ -32,7 +32,7 @@ struct Permissions {
     var (readable, writable): ([RangeUnion.Element], [RangeUnion.Element]) = ([], [])
     for permission in own.flatMap(\.permissions) {
       if case .grants(let pattern) = permission.scope {
-        if let prefix = pattern.expanded(identity.commonName) { grants.append(prefix) }
+        if let prefix = pattern.keyForCommonName(identity.commonName) { grants.append(prefix) }
       }
       guard let range = permission.scope.range(for: identity.commonName) else { continue }
       if permission.canRead { readable.append(range) }
@@ -48,14 +48,14 @@ struct Permissions {
     isAdministrator = roles.contains(AuthStore.root)
     guard !isAdministrator else { return }
     let granted = roles.flatMap { store.roles[$0] ?? [] }
-    func union(of kind: AuthPermission.Kind) -> RangeUnion {
+    func permittedRanges(of kind: AuthPermission.Kind) -> RangeUnion {
       RangeUnion(
         granted.filter { $0.permType == kind || $0.permType == .readwrite }.map { permission in
           let range = KeyRange(key: permission.key, rangeEnd: permission.rangeEnd)
           return (range.start, range.isSingle ? range.start.successor : range.end)
         })
     }
-    (reads, writes) = (union(of: .read), union(of: .write))
+    (reads, writes) = (permittedRanges(of: .read), permittedRanges(of: .write))
   }
 
   /// Returns the permissions that this user and a certificate role have in common.
@@ -71,7 +71,7 @@ struct Permissions {
 
   /// Whether the entire range is permitted. An empty range, whose end is not after its start, is
   /// evaluated by its start.
-  func covers(_ range: KeyRange, _ access: Access) -> Bool {
+  func covers(_ range: KeyRange, _ access: KeyAccessMode) -> Bool {
     if isAdministrator { return true }
     let end = range.isSingle ? range.start.successor : range.end
     switch access {
@@ -91,8 +91,8 @@ extension CertificateRoles.Permission.Scope {
   /// Returns the keys that the scope names for a CN; nil for none, and for grants.
   func range(for commonName: Bytes) -> RangeUnion.Element? {
     switch self {
-    case .key(let pattern): pattern.expanded(commonName).map { ($0, $0.successor) }
-    case .prefix(let pattern): pattern.expanded(commonName).map { ($0, $0.prefixEnd) }
+    case .key(let pattern): pattern.keyForCommonName(commonName).map { ($0, $0.successor) }
+    case .prefix(let pattern): pattern.keyForCommonName(commonName).map { ($0, $0.prefixEnd) }
     case .range(let start, let end): (start, end)
     case .grants: nil
     }

@@ -37,7 +37,7 @@ enum BackupSchema {
 
   private static let revisionBytes = 17
 
-  static func key(main: Int64, sub: Int = 0, isTombstone: Bool = false) -> Bytes {
+  static func revisionKey(main: Int64, sub: Int = 0, isTombstone: Bool = false) -> Bytes {
     var key = ByteBuffer(capacity: revisionBytes + 1)
     key.write(bigEndian: main)
     key.write(UInt8(ascii: "_"))
@@ -47,29 +47,29 @@ enum BackupSchema {
   }
 
   /// Parses a revision key. Returns nil if it is malformed or its revision is implausibly large.
-  static func revision(_ key: Bytes) -> (main: Int64, sub: Int, isTombstone: Bool)? {
+  static func parseRevisionKey(_ key: Bytes) -> (main: Int64, sub: Int, isTombstone: Bool)? {
     let isTombstone = key.count == revisionBytes + 1 && key[revisionBytes] == UInt8(ascii: "t")
     guard isTombstone || key.count == revisionBytes else { return nil }
-    func number(at offset: Int) -> UInt64 {
+    func bigEndianInteger(at offset: Int) -> UInt64 {
       (offset..<offset + 8).reduce(0) { $0 << 8 | UInt64(key[$1]) }
     }
-    let (main, sub) = (number(at: 0), number(at: 9))
+    let (main, sub) = (bigEndianInteger(at: 0), bigEndianInteger(at: 9))
     guard main < 1 << 61, sub < 1 << 31 else { return nil }
     return (Int64(main), Int(sub), isTombstone)
   }
 
-  static func key(of record: LogRecord) -> Bytes {
-    key(main: record.main, sub: record.sub, isTombstone: record.isTombstone)
+  static func revisionKey(of record: LogRecord) -> Bytes {
+    revisionKey(main: record.main, sub: record.sub, isTombstone: record.isTombstone)
   }
 
   /// Returns the range of a record's memory that etcd stores. For a deletion, this is only the key.
-  static func value(of record: LogRecord) -> Range<Int> {
+  static func valueRange(of record: LogRecord) -> Range<Int> {
     record.isTombstone ? record.body.lowerBound..<record.keyRange.upperBound : record.body
   }
 
   static func entry(of record: LogRecord) -> BoltEntry {
     defer { record.verifyBody() }
-    return BoltEntry(key: key(of: record), value: record.memory.bytes(value(of: record)))
+    return BoltEntry(key: revisionKey(of: record), value: record.memory.bytes(valueRange(of: record)))
   }
 
   static func entry(of lease: KeySpaceManifest.LeaseRecord) -> BoltEntry {
@@ -80,7 +80,7 @@ enum BackupSchema {
     return BoltEntry(key: key.take(), value: value.take())
   }
 
-  static func lease(_ value: Bytes) throws(ProtobufError) -> (id: Int64, seconds: Int64) {
+  static func decodeLease(_ value: Bytes) throws(ProtobufError) -> (id: Int64, seconds: Int64) {
     var lease: (id: Int64, seconds: Int64) = (0, 0)
     var reader = ProtobufReader(value)
     while let field = try reader.nextField() {
@@ -108,7 +108,7 @@ enum BackupSchema {
   /// requires a term and a configuration.
   static func metaEntries(compacted: Int64) -> [BoltEntry] {
     let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
-    let compactionEntries = compactions.map { BoltEntry(key: $0, value: key(main: compacted)) }
+    let compactionEntries = compactions.map { BoltEntry(key: $0, value: revisionKey(main: compacted)) }
     return [
       BoltEntry(key: "confState", value: #"{"voters":[1],"auto_leave":false}"#),
       BoltEntry(key: "consistent_index", value: one),

@@ -7,12 +7,12 @@ import Protobuf
 /// It retains the log segments as of its start. Writes and compactions continue concurrently, but
 /// memory freed by a compaction is released only when the backup is dropped.
 public struct IncrementalBackup {
-  private let parts: [Part]
+  private let parts: [BucketSection]
   private let segments: [LogSegment]
   private let compacted: Int64
-  private let damage: DamageFlag
+  private let damage: SegmentDamageReport
   private var cursor = Cursor()
-  private var plan = BoltPlan()
+  private var plan = BoltLayoutPlan()
   /// Nil during the first pass, which only builds the plan.
   private var writer: BoltWriter?
   /// The bytes not yet returned. Valid once output has started.
@@ -20,12 +20,12 @@ public struct IncrementalBackup {
   public private(set) var isFinished = false
 
   /// A sequence of entries of one bucket.
-  private struct Part {
+  private struct BucketSection {
     let bucket: Bytes
-    var content = Content.entries([])
+    var content = SectionContent.entries([])
   }
 
-  private enum Content {
+  private enum SectionContent {
     case entries([BoltEntry])
     case records
     case writers
@@ -58,20 +58,20 @@ public struct IncrementalBackup {
     // etcd derives the revision from the last key. Its own restore records a revision bump with an
     // empty value.
     let newest = segments.last { $0.count > 0 }.map { $0.record($0.count - 1).main } ?? 1
-    let bump = BoltEntry(key: BackupSchema.key(main: space.revision), value: Bytes())
+    let bump = BoltEntry(key: BackupSchema.revisionKey(main: space.revision), value: Bytes())
     parts = [
-      Part(bucket: "alarm"),
-      Part(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
-      Part(bucket: BackupSchema.userRoles, content: .entries(userRoles)),
-      Part(bucket: BackupSchema.users, content: .entries(users)),
-      Part(bucket: "cluster"),
-      Part(bucket: BackupSchema.keelson, content: .entries(keelsonEntries)),
-      Part(bucket: BackupSchema.keelson, content: .writers),
-      Part(bucket: BackupSchema.keys, content: .records),
-      Part(bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
-      Part(bucket: BackupSchema.leases, content: .entries(leases)),
-      Part(bucket: "members"), Part(bucket: "members_removed"),
-      Part(
+      BucketSection(bucket: "alarm"),
+      BucketSection(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
+      BucketSection(bucket: BackupSchema.userRoles, content: .entries(userRoles)),
+      BucketSection(bucket: BackupSchema.users, content: .entries(users)),
+      BucketSection(bucket: "cluster"),
+      BucketSection(bucket: BackupSchema.keelson, content: .entries(keelsonEntries)),
+      BucketSection(bucket: BackupSchema.keelson, content: .writers),
+      BucketSection(bucket: BackupSchema.keys, content: .records),
+      BucketSection(bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
+      BucketSection(bucket: BackupSchema.leases, content: .entries(leases)),
+      BucketSection(bucket: "members"), BucketSection(bucket: "members_removed"),
+      BucketSection(
         bucket: BackupSchema.meta,
         content: .entries(BackupSchema.metaEntries(compacted: compacted))),
     ]
@@ -85,48 +85,48 @@ public struct IncrementalBackup {
     var budget = bytesMax
     while budget > 0, cursor.part < parts.count {
       if writer == nil { plan.start(bucket: parts[cursor.part].bucket) }
-      let next = step(&budget)
+      let next = nextEntry(&budget)
       guard damage.segment == nil else { return Bytes() }
       guard let entry = next else { continue }
       budget -= entry.value.count
       if writer == nil { plan.add(entry) } else { writer?.add(entry, into: &buffer) }
     }
-    if cursor.part == parts.count { endPass(into: &buffer) }
+    if cursor.part == parts.count { finishCurrentPass(into: &buffer) }
     remainingBytes -= UInt64(buffer.count)
     return buffer.take()
   }
 
-  private mutating func endPass(into buffer: inout ByteBuffer) {
+  private mutating func finishCurrentPass(into buffer: inout ByteBuffer) {
     guard writer == nil else {
-      writer?.finish(into: &buffer)
+      writer?.writeFinalPages(into: &buffer)
       isFinished = true
       return
     }
     let newWriter = BoltWriter(plan)
-    newWriter.start(into: &buffer)
-    (writer, remainingBytes, plan, cursor) = (newWriter, newWriter.size, BoltPlan(), Cursor())
+    newWriter.writeInitialPages(into: &buffer)
+    (writer, remainingBytes, plan, cursor) = (newWriter, newWriter.size, BoltLayoutPlan(), Cursor())
   }
 
   /// Advances the cursor by one position and returns the entry there, if any.
-  private mutating func step(_ budget: inout Int) -> BoltEntry? {
+  private mutating func nextEntry(_ budget: inout Int) -> BoltEntry? {
     budget -= Self.entryCost
     switch parts[cursor.part].content {
     case .entries(let entries) where cursor.index < entries.count:
       cursor.index += 1
       return entries[cursor.index - 1]
     case .records where cursor.segment < segments.count:
-      return nextRecord()
+      return nextRecordEntry()
     case .writers where cursor.segment < segments.count:
       budget -= segments[cursor.segment].bytes
       cursor.segment += 1
-      return writers(inSegment: cursor.segment - 1)
+      return writersEntry(inSegment: cursor.segment - 1)
     case .entries, .records, .writers:
       cursor = Cursor(part: cursor.part + 1)
       return nil
     }
   }
 
-  private mutating func nextRecord() -> BoltEntry? {
+  private mutating func nextRecordEntry() -> BoltEntry? {
     let (segment, slot) = (cursor.segment, cursor.index)
     guard slot < segments[segment].count else {
       cursor = Cursor(part: cursor.part, segment: segment + 1)
@@ -139,7 +139,7 @@ public struct IncrementalBackup {
     return isRetained ? BackupSchema.entry(of: record) : nil
   }
 
-  private func writers(inSegment position: Int) -> BoltEntry {
+  private func writersEntry(inSegment position: Int) -> BoltEntry {
     var (key, value) = (ByteBuffer(), ByteBuffer())
     key.write(BackupSchema.writersPrefix)
     key.write(bigEndian: UInt64(position))

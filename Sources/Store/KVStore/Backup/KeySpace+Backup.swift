@@ -22,7 +22,7 @@ extension BoltReader {
     var checksum = CRC32C()
     for bucket in bucketNames {
       checksum.update(bucket)
-      try visit(bucket) { entry in
+      try forEachEntry(bucket) { entry in
         checksum.update(entry.key)
         checksum.update(entry.value)
       }
@@ -32,7 +32,7 @@ extension BoltReader {
 
   /// Calls `body` for each entry. Any error other than a `BackupError` is reported as a damaged
   /// bucket.
-  fileprivate func visit(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
+  fileprivate func forEachEntry(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
     do {
       var cursor = try entries(of: bucket)
       while let entry = try cursor.next() { try body(entry) }
@@ -47,7 +47,7 @@ extension BoltReader {
 extension AuthStore {
   fileprivate init(from backup: BoltReader) throws(BackupError) {
     self.init()
-    try backup.visit(BackupSchema.auth) { entry in
+    try backup.forEachEntry(BackupSchema.auth) { entry in
       if entry.key == BackupSchema.authEnabled {
         guard entry.value.count == 1, entry.value[0] <= 1 else {
           throw BackupError.damaged(bucket: BackupSchema.auth.text)
@@ -59,15 +59,15 @@ extension AuthStore {
     }
     // The backup does not record when a password was set, so all older tokens must be invalid.
     let restored = revision
-    try backup.visit(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
-    try backup.visit(BackupSchema.userRoles) { try insert(role: $0.value) }
+    try backup.forEachEntry(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
+    try backup.forEachEntry(BackupSchema.userRoles) { try insert(role: $0.value) }
     if !users.isEmpty || !roles.isEmpty { revision = max(revision, 2) }
   }
 }
 
 extension KeySpace {
   /// Records which client wrote a revision, and at what time.
-  private struct Writer {
+  private struct RevisionAuthor {
     var revision: Int64 = 0
     var wall = WallTime(milliseconds: 0)
     var user = Bytes()
@@ -80,13 +80,13 @@ extension KeySpace {
   ) throws(BackupError) -> KeySpace {
     guard backup.bucketNames.contains(BackupSchema.keys) else { throw .noKeys }
     var space = KeySpace(configuration: configuration)
-    var writers = Deque<Writer>()
-    try backup.visit(BackupSchema.keelson) { try space.restore(keelsonEntry: $0, into: &writers) }
-    try backup.visit(BackupSchema.leases) { try space.restore(lease: $0) }
+    var writers = Deque<RevisionAuthor>()
+    try backup.forEachEntry(BackupSchema.keelson) { try space.restore(keelsonEntry: $0, into: &writers) }
+    try backup.forEachEntry(BackupSchema.leases) { try space.restore(lease: $0) }
     space.auth = try AuthStore(from: backup)
     var last = (main: Int64(1), sub: Int.max)
-    try backup.visit(BackupSchema.keys) { entry in
-      guard let position = BackupSchema.revision(entry.key), last < (position.main, position.sub)
+    try backup.forEachEntry(BackupSchema.keys) { entry in
+      guard let position = BackupSchema.parseRevisionKey(entry.key), last < (position.main, position.sub)
       else {
         throw BackupError.damaged(bucket: BackupSchema.keys.text)
       }
@@ -94,12 +94,12 @@ extension KeySpace {
       // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
       if entry.value.isEmpty { return }
       while let first = writers.first, first.revision < position.main { _ = writers.popFirst() }
-      let writer = writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? Writer()
-      try space.restore(KeyValue(decoding: entry.value), at: position, by: writer)
+      let writer = writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? RevisionAuthor()
+      try space.restoreKeyValue(KeyValue(decoding: entry.value), at: position, by: writer)
     }
-    try backup.visit(BackupSchema.meta) { entry in
+    try backup.forEachEntry(BackupSchema.meta) { entry in
       guard BackupSchema.compactions.contains(entry.key) else { return }
-      space.compacted = max(space.compacted, BackupSchema.revision(entry.value)?.main ?? -1)
+      space.compacted = max(space.compacted, BackupSchema.parseRevisionKey(entry.value)?.main ?? -1)
     }
     // A compaction may have removed the last revisions, if they were deletions.
     space.revision = max(last.main, space.compacted)
@@ -107,10 +107,10 @@ extension KeySpace {
     return space
   }
 
-  private mutating func restore(keelsonEntry entry: BoltEntry, into writers: inout Deque<Writer>)
+  private mutating func restore(keelsonEntry entry: BoltEntry, into writers: inout Deque<RevisionAuthor>)
     throws
   {
-    var reader = FormatReader(entry.value)
+    var reader = KVFormatReader(entry.value)
     if entry.key == BackupSchema.roles {
       let revision = try reader.readVarint()
       let document = entry.value.dropFirst(reader.offset).detached
@@ -121,24 +121,24 @@ extension KeySpace {
     } else if entry.key.hasPrefix(BackupSchema.writersPrefix) {
       while !reader.isAtEnd {
         writers.append(
-          Writer(
+          RevisionAuthor(
             revision: Int64(bitPattern: try reader.readVarint()),
             wall: WallTime(milliseconds: Int64(bitPattern: try reader.readVarint())),
-            user: try reader.readPrefixed()))
+            user: try reader.readLengthPrefixedBytes()))
       }
     }
   }
 
   private mutating func restore(lease entry: BoltEntry) throws {
-    let (id, seconds) = try BackupSchema.lease(entry.value)
+    let (id, seconds) = try BackupSchema.decodeLease(entry.value)
     guard id != 0, seconds >= 0, !lessor.contains(id) else {
       throw BackupError.damaged(bucket: BackupSchema.leases.text)
     }
     lessor.grant(id, seconds: seconds, expiry: expiry(after: seconds))
   }
 
-  private mutating func restore(
-    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
+  private mutating func restoreKeyValue(
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), by writer: RevisionAuthor
   ) throws(BackupError) {
     let validRange = 1...position.main
     let isPut =
@@ -147,11 +147,11 @@ extension KeySpace {
     guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || position.isTombstone else {
       throw .damaged(bucket: BackupSchema.keys.text)
     }
-    append(pair, at: position, wall: writer.wall, user: writer.user)
+    appendImportedChange(pair, at: position, wall: writer.wall, user: writer.user)
   }
 
   /// Appends a change from another store, preserving its revision and version.
-  mutating func append(
+  mutating func appendImportedChange(
     _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
     user: Bytes
   ) {
@@ -167,7 +167,7 @@ extension KeySpace {
   }
 
   private mutating func attachRestoredLeases() throws(BackupError) {
-    if let missing = attachLeases() { throw .leaseMissing(missing.knownFields.lease) }
+    if let missing = attachKeysToLeases() { throw .leaseMissing(missing.knownFields.lease) }
   }
 
   /// Replaces the certificate roles of a state that no member serves yet.
@@ -186,7 +186,7 @@ extension KeySpace {
     with memberList: MemberList, skippingRevisions skipped: Int64
   ) {
     precondition((0...1 << 60).contains(skipped), "revisions have room to count on")
-    adopt(memberList)
+    installMemberList(memberList)
     guard skipped > 0 else { return }
     revision += skipped
     compacted = revision

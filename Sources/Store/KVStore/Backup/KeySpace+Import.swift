@@ -17,15 +17,15 @@ extension KeySpace {
   private var changeCount: Int64 { Int64(log.nextOrdinal - 1) }
 
   mutating func applyImport(_ command: KVCommand, _ writer: inout ResponseWriter) throws(KVError) {
-    let request: ImportRequest = try RequestCheck.decode(command.body)
+    let request: ImportRequest = try RequestValidator.decode(command.body)
     try authorize(.administrator, command.identity)
-    try rejectIfCorrupt()
-    try rejectIfFull()
+    try rejectIfCorruptAlarm()
+    try rejectIfNoSpaceAlarm()
     guard request.copiedRevision < Self.revisionMax else { throw .importOutOfOrder }
     if !request.events.isEmpty, !hasApplied(request) {
-      try check(request)
+      try validateImport(request)
       let user = writerName(command.identity)
-      for event in request.events { append(event, by: user) }
+      for event in request.events { appendImportedEvent(event, by: user) }
     }
     // The history before the copied revision was not imported.
     if request.copiedRevision > max(compacted, 0) {
@@ -33,9 +33,9 @@ extension KeySpace {
       compacted = request.copiedRevision
     }
     for lease in request.leases where lease.id != 0 {
-      lessor.set(lease.id, seconds: lease.grantedTTL, expiry: expiry(after: lease.ttl))
+      lessor.grantOrReplace(lease.id, seconds: lease.grantedTTL, expiry: expiry(after: lease.ttl))
     }
-    if request.isLast { expireHeldLeases() }
+    if request.isLast { expireUnlistedImportedLeases() }
     writer.writeHeader(revision)
     writer.write(changeCount, field: 2)
   }
@@ -49,7 +49,7 @@ extension KeySpace {
   }
 
   /// Rejects changes that would not validly extend the current history.
-  private func check(_ request: ImportRequest) throws(KVError) {
+  private func validateImport(_ request: ImportRequest) throws(KVError) {
     guard request.changesBefore == changeCount else { throw .importOutOfOrder }
     // A revision may be continued, since a large one does not fit into one request.
     var minimumRevision = max(revision, 2)
@@ -66,7 +66,7 @@ extension KeySpace {
     }
   }
 
-  private mutating func append(_ event: Event, by user: Bytes) {
+  private mutating func appendImportedEvent(_ event: Event, by user: Bytes) {
     guard let pair = event.kv else { preconditionFailure("changes are checked before") }
     let isTombstone = event.type == .delete
     if let old = record(of: pair.key, at: revision) {
@@ -74,7 +74,7 @@ extension KeySpace {
     }
     let last = log.record(log.nextOrdinal - 1)
     let sub = last.flatMap { $0.main == pair.modRevision ? $0.sub + 1 : nil } ?? 0
-    append(pair, at: (pair.modRevision, sub, isTombstone), wall: wall, user: user)
+    appendImportedChange(pair, at: (pair.modRevision, sub, isTombstone), wall: wall, user: user)
     revision = pair.modRevision
     guard !isTombstone, pair.lease != 0 else { return }
     if !lessor.contains(pair.lease) { lessor.grant(pair.lease, seconds: 0, expiry: Self.never) }
@@ -83,9 +83,9 @@ extension KeySpace {
 
   /// Expires the held leases that the final requests did not list, since they ended in the other
   /// store.
-  private mutating func expireHeldLeases() {
+  private mutating func expireUnlistedImportedLeases() {
     for lease in lessor.records where lease.expiry == Self.never {
-      lessor.set(lease.id, seconds: 0, expiry: clusterMilliseconds)
+      lessor.grantOrReplace(lease.id, seconds: 0, expiry: clusterMilliseconds)
     }
   }
 }

@@ -47,5 +47,5 @@ enum BoltPage {
 
   static func checksum(_ meta: Bytes) -> UInt64 { FNV1a.hash(meta.array) }
 
-  static func span(of count: Int) -> Int { (count + bytes - 1) / bytes }
+  static func pageCount(of count: Int) -> Int { (count + bytes - 1) / bytes }
 }

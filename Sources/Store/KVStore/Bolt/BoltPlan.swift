@@ -2,7 +2,7 @@ public import Base
 
 /// The planned leaves of a bbolt file. The first page refers to the last, so streaming a file takes
 /// two passes: one for this plan, and one for `BoltWriter`.
-public struct BoltPlan: Sendable {
+public struct BoltLayoutPlan: Sendable {
   struct Leaf {
     let firstKey: Bytes
     var count = 0

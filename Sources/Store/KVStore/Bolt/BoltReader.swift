@@ -14,7 +14,7 @@ public struct BoltReader {
   /// Returns the file's bytes at an offset. Returns fewer than requested at the end of the file.
   public typealias Source = (_ offset: UInt64, _ count: Int) -> Bytes
 
-  private let pages: BoltPages
+  private let pages: BoltPageReader
   /// The buckets in the order of their names, each with its value in the root bucket.
   private var buckets: [BoltEntry] = []
 
@@ -23,10 +23,10 @@ public struct BoltReader {
   /// `size` is the length of the file in bytes.
   public init(size: UInt64, source: @escaping Source) throws(BoltError) {
     let offsets = [0] + Self.pageSizes
-    let metas = offsets.compactMap { Meta(source(UInt64($0), Meta.bytes), at: $0) }
+    let metas = offsets.compactMap { MetaPage(source(UInt64($0), MetaPage.bytes), at: $0) }
     guard let meta = metas.max(by: { $0.transaction < $1.transaction }) else { throw .notBolt }
-    pages = BoltPages(source: source, bytes: meta.pageBytes, count: size / UInt64(meta.pageBytes))
-    var root = BoltCursor(pages, root: try pages.read(meta.root))
+    pages = BoltPageReader(source: source, bytes: meta.pageBytes, count: size / UInt64(meta.pageBytes))
+    var root = BoltCursor(pages, root: try pages.readNode(meta.root))
     while let bucket = try root.next() { buckets.append(bucket) }
   }
 
@@ -40,11 +40,11 @@ public struct BoltReader {
     }
     guard value.count >= BoltPage.bucketBytes else { throw .damaged(page: 0) }
     let root = value.number(at: 0, width: 8)
-    if root != 0 { return BoltCursor(pages, root: try pages.read(root)) }
+    if root != 0 { return BoltCursor(pages, root: try pages.readNode(root)) }
     return BoltCursor(pages, root: try BoltNode(value.dropFirst(BoltPage.bucketBytes), page: 0))
   }
 
-  private struct Meta {
+  private struct MetaPage {
     let pageBytes: Int
     let root: UInt64
     let transaction: UInt64
@@ -70,7 +70,7 @@ public struct BoltReader {
 
 /// Iterates over the entries of one bucket.
 public struct BoltCursor {
-  private let pages: BoltPages
+  private let pages: BoltPageReader
   /// The path from the root to the current leaf, with the next element of each node.
   private var path: [(node: BoltNode, next: Int)]
   /// Detects cycles: a tree visits each page once, so it cannot visit more pages than the file has.
@@ -78,7 +78,7 @@ public struct BoltCursor {
 
   private static let depthMax = 64
 
-  fileprivate init(_ pages: BoltPages, root: BoltNode?) {
+  fileprivate init(_ pages: BoltPageReader, root: BoltNode?) {
     self.pages = pages
     path = root.map { [($0, 0)] } ?? []
     pagesLeft = pages.count
@@ -94,18 +94,18 @@ public struct BoltCursor {
       if node.isLeaf { return try node.entry(element) }
       guard pagesLeft > 0, path.count < Self.depthMax else { throw .damaged(page: node.page) }
       pagesLeft -= 1
-      path.append((try pages.read(node.child(element)), 0))
+      path.append((try pages.readNode(node.childPageID(element)), 0))
     }
     return nil
   }
 }
 
-private struct BoltPages {
+private struct BoltPageReader {
   let source: BoltReader.Source
   let bytes: Int
   let count: UInt64
 
-  func read(_ page: UInt64) throws(BoltError) -> BoltNode {
+  func readNode(_ page: UInt64) throws(BoltError) -> BoltNode {
     guard page < count else { throw .truncated(page: page) }
     var content = source(page * UInt64(bytes), bytes)
     guard content.count == bytes else { throw .truncated(page: page) }
@@ -136,7 +136,7 @@ private struct BoltNode {
     }
   }
 
-  func child(_ element: Int) -> UInt64 { bytes.number(at: Self.offset(of: element) + 8, width: 8) }
+  func childPageID(_ element: Int) -> UInt64 { bytes.number(at: Self.offset(of: element) + 8, width: 8) }
 
   func entry(_ element: Int) throws(BoltError) -> BoltEntry {
     let offset = Self.offset(of: element)

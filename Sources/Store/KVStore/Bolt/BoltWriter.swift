@@ -5,7 +5,7 @@ public import Base
 ///     meta, meta, free list | the leaves of all buckets | their branches, the root bucket
 ///       start               | add, add, ...             | finish
 public struct BoltWriter: Sendable {
-  private let leaves: [BoltPlan.Leaf]
+  private let leaves: [BoltLayoutPlan.Leaf]
   private var leavesWritten = 0
   private var pendingEntries: [BoltEntry] = []
   private var nextLeafPage = Self.firstLeafPage
@@ -21,17 +21,17 @@ public struct BoltWriter: Sendable {
   /// The number of etcd keys that fit into one branch page.
   private static let childrenMax = 112
 
-  public init(_ plan: BoltPlan) {
+  public init(_ plan: BoltLayoutPlan) {
     leaves = plan.leaves
     var children: [Child] = []
     for leaf in leaves {
       children.append((leaf.firstKey, pageCount))
-      pageCount += UInt64(BoltPage.span(of: leaf.bytes))
+      pageCount += UInt64(BoltPage.pageCount(of: leaf.bytes))
     }
     var rest = children[...]
     var buckets: [BoltEntry] = []
     for (name, leafCount) in plan.buckets {
-      buckets.append(BoltEntry(key: name, value: addBucket(over: Array(rest.prefix(leafCount)))))
+      buckets.append(BoltEntry(key: name, value: addBucketBranches(over: Array(rest.prefix(leafCount)))))
       rest = rest.dropFirst(leafCount)
     }
     rootPage = pageCount
@@ -41,7 +41,7 @@ public struct BoltWriter: Sendable {
   /// The length of the whole file in bytes.
   public var size: UInt64 { pageCount * UInt64(BoltPage.bytes) }
 
-  public func start(into buffer: inout ByteBuffer) {
+  public func writeInitialPages(into buffer: inout ByteBuffer) {
     for page: UInt64 in [0, 1] {
       var meta = ByteBuffer()
       for number in [BoltPage.magic, BoltPage.version, UInt32(BoltPage.bytes), 0] {
@@ -62,19 +62,19 @@ public struct BoltWriter: Sendable {
     pendingEntries.append(entry)
     guard pendingEntries.count == leaves[leavesWritten].count else { return }
     let span = Self.writeLeaf(pendingEntries, flags: 0, at: nextLeafPage, into: &buffer)
-    precondition(span == BoltPage.span(of: leaves[leavesWritten].bytes), "a leaf is as planned")
+    precondition(span == BoltPage.pageCount(of: leaves[leavesWritten].bytes), "a leaf is as planned")
     nextLeafPage += span
     leavesWritten += 1
     pendingEntries.removeAll(keepingCapacity: true)
   }
 
-  public mutating func finish(into buffer: inout ByteBuffer) {
+  public mutating func writeFinalPages(into buffer: inout ByteBuffer) {
     precondition(leavesWritten == leaves.count, "every entry of the plan was added")
     buffer.write(tail.take())
   }
 
   /// Adds the branches over a bucket's leaves, and returns the bucket's value.
-  private mutating func addBucket(over leaves: [Child]) -> Bytes {
+  private mutating func addBucketBranches(over leaves: [Child]) -> Bytes {
     var level = leaves
     while level.count > 1 {
       // Distribute children evenly, since bbolt cannot delete below a branch with only one child.
@@ -135,7 +135,7 @@ public struct BoltWriter: Sendable {
     _ page: UInt64, _ kind: BoltPage.Kind, count: Int, body: Bytes, into buffer: inout ByteBuffer
   ) -> UInt64 {
     let used = BoltPage.headerBytes + body.count
-    let span = BoltPage.span(of: used)
+    let span = BoltPage.pageCount(of: used)
     writeHeader(page, kind, count: count, span: span, into: &buffer)
     buffer.write(body)
     buffer.write(zeros: span * BoltPage.bytes - used)

@@ -97,7 +97,7 @@ struct KeySpaceManifest {
     buffer.write(prefixed: tail)
     if version >= 3 { buffer.write(memberList == nil ? 0 as UInt8 : 1) }
     if let memberList { buffer.write(prefixed: memberList.encoded) }
-    if version >= 3 { writeHoles(into: &buffer) }
+    if version >= 3 { writeHoleOffsets(into: &buffer) }
     if version >= 4 { auth.encode(into: &buffer) }
     let body = buffer.take()
     var output = ByteBuffer(capacity: body.count + 4)
@@ -106,7 +106,7 @@ struct KeySpaceManifest {
     return output.take()
   }
 
-  private func writeHoles(into buffer: inout ByteBuffer) {
+  private func writeHoleOffsets(into buffer: inout ByteBuffer) {
     for offsets in holes {
       buffer.write(varint: UInt64(offsets.count))
       var last: UInt32 = 0
@@ -119,17 +119,17 @@ struct KeySpaceManifest {
 
   init(decoding bytes: Bytes) throws(KVFormatError) {
     guard bytes.count >= 9 else { throw .truncated(offset: bytes.count) }
-    var reader = FormatReader(bytes[0..<bytes.count - 4])
+    var reader = KVFormatReader(bytes[0..<bytes.count - 4])
     guard try reader.readInteger(UInt32.self) == KeySpaceManifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
     guard (1...4).contains(version) else { throw .unknownVersion(version) }
-    var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
+    var trailer = KVFormatReader(bytes[bytes.count - 4..<bytes.count])
     let expected = try trailer.readInteger(UInt32.self)
     let actual = CRC32C.checksum(bytes[0..<bytes.count - 4])
     guard expected == actual else {
       throw .checksumMismatch(expected: expected, actual: actual)
     }
-    try readScalars(&reader)
+    try readScalarFields(&reader)
     for _ in 0..<(try reader.readCount(itemBytesMin: 2)) {
       let member = try reader.readVarint()
       let type = AlarmType(rawValue: Int32(truncatingIfNeeded: try reader.readVarint()))
@@ -142,7 +142,7 @@ struct KeySpaceManifest {
         throw .outOfRange(member.value, offset: reader.offset)
       }
       attributes.append(
-        KeySpace.MemberAttributes(member: member, record: try reader.readPrefixed().detached))
+        KeySpace.MemberAttributes(member: member, record: try reader.readLengthPrefixedBytes().detached))
     }
     for _ in 0..<(try reader.readCount(itemBytesMin: 6)) {
       segments.append(
@@ -151,15 +151,15 @@ struct KeySpaceManifest {
           length: try reader.readVarint(),
           checksum: try reader.readInteger(UInt32.self)))
     }
-    tail = try reader.readPrefixed()
+    tail = try reader.readLengthPrefixedBytes()
     let hasMemberList = version >= 3 ? try reader.readUInt8() != 0 : version == 2
     if hasMemberList { try readMemberList(&reader) }
-    for _ in segments { holes.append(version >= 3 ? try KeySpaceManifest.readHoles(&reader) : []) }
+    for _ in segments { holes.append(version >= 3 ? try KeySpaceManifest.readHoleOffsets(&reader) : []) }
     if version >= 4 { auth = try AuthStore(from: &reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
 
-  private static func readHoles(_ reader: inout FormatReader) throws(KVFormatError) -> [UInt32] {
+  private static func readHoleOffsets(_ reader: inout KVFormatReader) throws(KVFormatError) -> [UInt32] {
     var offsets: [UInt32] = []
     for _ in 0..<(try reader.readCount(itemBytesMin: 1)) {
       let (distance, last) = (try reader.readVarint(), offsets.last ?? 0)
@@ -171,8 +171,8 @@ struct KeySpaceManifest {
     return offsets
   }
 
-  private mutating func readMemberList(_ reader: inout FormatReader) throws(KVFormatError) {
-    let bytes = try reader.readPrefixed()
+  private mutating func readMemberList(_ reader: inout KVFormatReader) throws(KVFormatError) {
+    let bytes = try reader.readLengthPrefixedBytes()
     do throws(ProtobufError) {
       memberList = try MemberList(decoding: bytes)
     } catch {
@@ -180,7 +180,7 @@ struct KeySpaceManifest {
     }
   }
 
-  private mutating func readScalars(_ reader: inout FormatReader) throws(KVFormatError) {
+  private mutating func readScalarFields(_ reader: inout KVFormatReader) throws(KVFormatError) {
     revision = try KeySpaceManifest.readRevision(&reader)
     compacted = try KeySpaceManifest.readRevision(&reader) - 1
     guard revision >= 1, compacted <= revision else {
@@ -193,10 +193,10 @@ struct KeySpaceManifest {
       throw .outOfRange(nextOrdinal, offset: reader.offset)
     }
     certificateRolesRevision = try KeySpaceManifest.readRevision(&reader)
-    certificateRoles = try reader.readPrefixed().detached
+    certificateRoles = try reader.readLengthPrefixedBytes().detached
   }
 
-  private mutating func readLeases(_ reader: inout FormatReader) throws(KVFormatError) {
+  private mutating func readLeases(_ reader: inout KVFormatReader) throws(KVFormatError) {
     for _ in 0..<(try reader.readCount(itemBytesMin: 10)) {
       let lease = LeaseRecord(
         id: try reader.readInteger(Int64.self),
@@ -210,7 +210,7 @@ struct KeySpaceManifest {
   }
 
   /// Reads a non-negative Int64 with headroom before overflow.
-  private static func readRevision(_ reader: inout FormatReader) throws(KVFormatError) -> Int64 {
+  private static func readRevision(_ reader: inout KVFormatReader) throws(KVFormatError) -> Int64 {
     let number = try reader.readVarint()
     guard number < 1 << 62 else { throw .outOfRange(number, offset: reader.offset) }
     return Int64(number)
@@ -220,7 +220,7 @@ struct KeySpaceManifest {
 extension KeySpace {
   /// Returns a checkpoint of the current state. It is cheap: only the tail segment and the leases
   /// are copied.
-  public func checkpoint() -> Checkpoint {
+  public func makeCheckpoint() -> Checkpoint {
     var manifest = KeySpaceManifest()
     manifest.revision = revision
     manifest.compacted = compacted
@@ -249,7 +249,7 @@ extension KeySpace {
   public var segments: [SegmentID] { log.segmentIDs }
 
   /// A copy of a sealed segment, or nil if there is no such segment or its file is damaged.
-  public func segment(_ id: SegmentID) -> Bytes? {
+  public func copyOfSegment(_ id: SegmentID) -> Bytes? {
     guard let position = log.segmentIDs.firstIndex(of: id) else { return nil }
     let memory = log.segments[position].memory
     let bytes = memory.bytes(0..<memory.count)
@@ -271,11 +271,11 @@ extension KeySpace {
   /// Switches a sealed segment to its mapped file, which frees its memory and leaves caching to the
   /// kernel. Returns false, without changes, if the segment no longer exists or the file does not
   /// match it.
-  public mutating func map(_ id: SegmentID, to file: any MappedFile) -> Bool {
+  public mutating func mapSegment(_ id: SegmentID, to file: any MappedFile) -> Bool {
     guard let position = log.segmentIDs.firstIndex(of: id) else { return false }
-    return log.map(position, to: file)
+    return log.mapSegment(position, to: file)
   }
 
   /// Releases the resident pages of mapped segments to the system.
-  public func releaseMappedPages() { log.releasePages() }
+  public func releaseMappedPages() { log.releaseMappedPages() }
 }

@@ -64,26 +64,26 @@ public struct KeySpaceRestorer: ~Copyable {
   }
 
   /// Adds a copy of the segment that `next` names.
-  public mutating func add(_ bytes: Bytes) throws(KVFormatError) {
-    try add(bytes.isEmpty ? nil : SegmentMemory(copying: bytes))
+  public mutating func addSegment(_ bytes: Bytes) throws(KVFormatError) {
+    try addSegment(bytes.isEmpty ? nil : SegmentMemory(copying: bytes))
   }
 
   /// Adds the segment that `next` names, which stays in its file and takes no memory.
-  public mutating func add(mapped file: any MappedFile) throws(KVFormatError) {
-    try add(SegmentMemory(file))
+  public mutating func addSegment(mapped file: any MappedFile) throws(KVFormatError) {
+    try addSegment(SegmentMemory(file))
   }
 
-  private mutating func add(_ memory: SegmentMemory?) throws(KVFormatError) {
+  private mutating func addSegment(_ memory: SegmentMemory?) throws(KVFormatError) {
     guard let id = next else { preconditionFailure("all segments were added") }
     guard let memory, UInt64(memory.count) == id.length else { throw .wrongSegment(id) }
     var checksum = CRC32C()
     memory.update(&checksum, with: 0..<memory.count)
     guard checksum.value == id.checksum else { throw .wrongSegment(id) }
-    let segment = try read(memory, holes: manifest.holes[added], isSealed: true)
+    let segment = try readSegment(memory, holes: manifest.holes[added], isSealed: true)
     let first = LogRecord(memory: memory, offset: LogSegment.headerBytes)
     guard !segment.isEmpty, first.main == id.firstRevision else { throw .wrongSegment(id) }
-    space.log.adopt(segment, id)
-    try index(segment)
+    space.log.addRestoredSegment(segment, id)
+    try indexRecords(segment)
     added += 1
   }
 
@@ -92,14 +92,14 @@ public struct KeySpaceRestorer: ~Copyable {
     precondition(next == nil, "a segment is missing")
     let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))
     memory.append(manifest.tail)
-    let tail = try read(memory, holes: [], isSealed: false)
+    let tail = try readSegment(memory, holes: [], isSealed: false)
     guard lastOrdinal < manifest.nextOrdinal else {
       throw .outOfRange(lastOrdinal, offset: 0)
     }
-    space.log.adopt(tail: tail, nextOrdinal: manifest.nextOrdinal)
-    try index(tail)
+    space.log.restore(tail: tail, nextOrdinal: manifest.nextOrdinal)
+    try indexRecords(tail)
     if space.configuration.plantedBug.is(.leasedKeysForgotten) { hasLeasedRecords = false }
-    if hasLeasedRecords, let record = space.attachLeases() {
+    if hasLeasedRecords, let record = space.attachKeysToLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }
     // A compaction may have been interrupted, so it runs again and removes the records it left.
@@ -110,10 +110,10 @@ public struct KeySpaceRestorer: ~Copyable {
   }
 
   /// Validates every record of a segment before it is used.
-  private mutating func read(
+  private mutating func readSegment(
     _ memory: SegmentMemory, holes: [UInt32], isSealed: Bool
   ) throws(KVFormatError) -> LogSegment {
-    var preface = FormatReader(memory.bytes(0..<min(memory.count, LogSegment.headerBytes)))
+    var preface = KVFormatReader(memory.bytes(0..<min(memory.count, LogSegment.headerBytes)))
     guard try preface.readInteger(UInt32.self) == LogSegment.magic else { throw .wrongMagic }
     let version = try preface.readUInt8()
     guard version == LogSegment.version else { throw .unknownVersion(version) }
@@ -125,7 +125,7 @@ public struct KeySpaceRestorer: ~Copyable {
     var offset = LogSegment.headerBytes
     while offset < memory.count {
       let record = LogRecord(memory: memory, offset: offset)
-      guard record.isWellFormed, let fields = record.fields, isPlausible(record, fields) else {
+      guard record.isWellFormed, let fields = record.fields, isValidNextRecord(record, fields) else {
         throw .inconsistentRecord(offset: offset)
       }
       (lastOrdinal, lastRevision) = (record.ordinal, record.main)
@@ -142,7 +142,7 @@ public struct KeySpaceRestorer: ~Copyable {
     return segment
   }
 
-  private func isPlausible(_ record: LogRecord, _ fields: LogRecord.Fields) -> Bool {
+  private func isValidNextRecord(_ record: LogRecord, _ fields: LogRecord.KeyValueFields) -> Bool {
     guard record.ordinal > lastOrdinal, record.ordinal < manifest.nextOrdinal,
       record.previous < record.ordinal, record.main >= lastRevision, record.main > 1,
       record.main <= manifest.revision, fields.modRevision == record.main
@@ -156,7 +156,7 @@ public struct KeySpaceRestorer: ~Copyable {
   }
 
   /// Indexes the records in order. Each becomes its key's newest and supersedes the previous one.
-  private mutating func index(_ segment: LogSegment) throws(KVFormatError) {
+  private mutating func indexRecords(_ segment: LogSegment) throws(KVFormatError) {
     for slot in 0..<segment.count {
       let record = segment.record(slot)
       let ordinal = record.ordinal
@@ -167,7 +167,7 @@ public struct KeySpaceRestorer: ~Copyable {
         guard replaced & ~KeyTree.uncounted == record.previous else {
           throw .inconsistentRecord(offset: record.offset)
         }
-        space.log.supersede(record.previous, by: record.main)
+        space.log.markSuperseded(record.previous, by: record.main)
       } else if record.previous != 0, space.log.record(record.previous) != nil {
         throw .inconsistentRecord(offset: record.offset)
       }
@@ -178,7 +178,7 @@ public struct KeySpaceRestorer: ~Copyable {
 extension KeySpace {
   /// Attaches each key to the lease that its newest record names. Returns the first record whose
   /// lease does not exist.
-  mutating func attachLeases() -> LogRecord? {
+  mutating func attachKeysToLeases() -> LogRecord? {
     for segment in log.segments {
       for slot in 0..<segment.count where segment.superseded[slot] == 0 {
         let record = segment.record(slot)

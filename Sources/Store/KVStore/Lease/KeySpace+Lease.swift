@@ -12,11 +12,11 @@ extension KeySpace {
   mutating func applyLeaseGrant(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: LeaseGrantRequest = try RequestCheck.decode(command.body)
+    let request: LeaseGrantRequest = try RequestValidator.decode(command.body)
     try authorize(.authenticated, command.identity)
-    try rejectIfCorrupt()
-    try rejectIfFull()
-    guard request.ttl <= RequestCheck.leaseTTLMax else { throw .leaseTTLTooLarge }
+    try rejectIfCorruptAlarm()
+    try rejectIfNoSpaceAlarm()
+    guard request.ttl <= RequestValidator.leaseTTLMax else { throw .leaseTTLTooLarge }
     // 0 is not a valid lease ID. The proposer must have assigned one.
     guard request.id != 0 else { throw .leaseNotFound }
     if lessor.contains(request.id) { throw .leaseExists }
@@ -30,11 +30,11 @@ extension KeySpace {
   mutating func applyLeaseRevoke(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: LeaseRevokeRequest = try RequestCheck.decode(command.body)
+    let request: LeaseRevokeRequest = try RequestValidator.decode(command.body)
     let permissions = try permissions(command.identity)
-    try rejectIfCorrupt()
+    try rejectIfCorruptAlarm()
     guard let lease = lessor[request.id] else { throw .leaseNotFound }
-    if let permissions { try checkKeys(of: lease, .write, permissions) }
+    if let permissions { try checkAccessToKeys(of: lease, .write, permissions) }
     revoke(lease, startWrite(command))
     writer.writeHeader(revision)
   }
@@ -43,11 +43,11 @@ extension KeySpace {
   mutating func applyLeaseRenew(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: LeaseKeepAliveRequest = try RequestCheck.decode(command.body)
+    let request: LeaseKeepAliveRequest = try RequestValidator.decode(command.body)
     let permissions = try permissions(command.identity)
     let lease = lessor[request.id]
     if let lease {
-      if let permissions { try checkKeys(of: lease, .write, permissions) }
+      if let permissions { try checkAccessToKeys(of: lease, .write, permissions) }
       lessor.renew(request.id, expiry: expiry(after: lease.grantedSeconds))
       counters.leasesRenewed += 1
       if configuration.plantedBug.is(.renewalIgnored) {
@@ -77,7 +77,7 @@ extension KeySpace {
       guard let value = tree.find(key), value & KeyTree.uncounted == 0,
         let record = log.record(value)
       else { preconditionFailure("a lease holds a key that is not there") }
-      delete(record, &write)
+      deleteKey(record, &write)
     }
     lessor.remove(lease.id)
     counters.leasesRevoked += 1
@@ -88,13 +88,13 @@ extension KeySpace {
 
   /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the leader's current cluster time.
   /// TTL -1 means that the lease does not exist.
-  public func leaseTimeToLive(
+  public func writeLeaseTimeToLiveResponse(
     _ request: LeaseTimeToLiveRequest, identity: ClientIdentity?, clusterMilliseconds now: UInt64,
     header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
     let permissions = try permissions(identity)
     let lease = lessor[request.id]
-    if request.keys, let lease, let permissions { try checkKeys(of: lease, .read, permissions) }
+    if request.keys, let lease, let permissions { try checkAccessToKeys(of: lease, .read, permissions) }
     writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       writer.write(request.id, field: 2)
@@ -110,11 +110,11 @@ extension KeySpace {
   }
 
   /// Writes a LeaseLeasesResponse, sorted by expiry.
-  public func leaseLeases(
+  public func writeLeaseListResponse(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
     if let permissions = try permissions(identity), permissions.userName != nil {
-      for lease in lessor.sorted { try checkKeys(of: lease, .read, permissions) }
+      for lease in lessor.sorted { try checkAccessToKeys(of: lease, .read, permissions) }
     }
     writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)

@@ -19,13 +19,13 @@ struct Lease {
 /// All leases. Times are in cluster milliseconds, which the log carries.
 struct Lessor {
   private var leases: [Int64: Lease] = [:]
-  private var queue = Heap<QueueEntry>()
+  private var queue = Heap<ExpiryQueueEntry>()
 
-  struct QueueEntry: Comparable {
+  struct ExpiryQueueEntry: Comparable {
     let expiry: UInt64
     let id: Int64
 
-    static func < (left: QueueEntry, right: QueueEntry) -> Bool {
+    static func < (left: ExpiryQueueEntry, right: ExpiryQueueEntry) -> Bool {
       (left.expiry, left.id) < (right.expiry, right.id)
     }
   }
@@ -52,11 +52,11 @@ struct Lessor {
   mutating func grant(_ id: Int64, seconds: Int64, expiry: UInt64) {
     precondition(leases[id] == nil, "a lease is granted once")
     leases[id] = Lease(id: id, grantedSeconds: seconds, expiry: expiry, queuedExpiry: expiry)
-    queue.insert(QueueEntry(expiry: expiry, id: id))
+    queue.insert(ExpiryQueueEntry(expiry: expiry, id: id))
   }
 
   /// Grants a lease, or replaces the TTL and expiry of an existing one, even with shorter values.
-  mutating func set(_ id: Int64, seconds: Int64, expiry: UInt64) {
+  mutating func grantOrReplace(_ id: Int64, seconds: Int64, expiry: UInt64) {
     let old = leases.removeValue(forKey: id)
     grant(id, seconds: seconds, expiry: expiry)
     leases[id]?.keys = old?.keys ?? []
@@ -72,7 +72,7 @@ struct Lessor {
     // A revoked lease stays queued until its expiry, which may be centuries away.
     guard queue.count > 2 * leases.count + 1024 else { return }
     queue = Heap()
-    for lease in sorted { queue.insert(QueueEntry(expiry: lease.queuedExpiry, id: lease.id)) }
+    for lease in sorted { queue.insert(ExpiryQueueEntry(expiry: lease.queuedExpiry, id: lease.id)) }
   }
 
   /// Returns the lease with the earliest expiry before `time`. The caller must remove it.
@@ -86,7 +86,7 @@ struct Lessor {
       if lease.expiry == due.expiry { return lease }
       lease.queuedExpiry = lease.expiry
       leases[due.id] = lease
-      queue.insert(QueueEntry(expiry: lease.expiry, id: lease.id))
+      queue.insert(ExpiryQueueEntry(expiry: lease.expiry, id: lease.id))
     }
     return nil
   }

@@ -49,14 +49,14 @@ public struct IncrementalHash {
       let superseded = segment.superseded[slot]
       let isCurrent = !record.isTombstone && (superseded == 0 || superseded > current)
       guard record.main > compacted || isCurrent else { continue }
-      checksum.update(BackupSchema.key(of: record))
-      record.memory.update(&checksum, with: BackupSchema.value(of: record))
+      checksum.update(BackupSchema.revisionKey(of: record))
+      record.memory.update(&checksum, with: BackupSchema.valueRange(of: record))
       record.verifyBody()
     }
   }
 
   /// Writes the HashKVResponse or HashResponse. Hashing must be finished.
-  public func write(header: ResponseHeader, into buffer: inout ByteBuffer) {
+  public func writeResponse(header: ResponseHeader, into buffer: inout ByteBuffer) {
     precondition(isFinished, "a hash is told once it is whole")
     var writer = ResponseWriter(header)
     writer.writeHeader(revision)
@@ -81,7 +81,7 @@ extension KeySpace {
     _ request: HashKVRequest, identity: ClientIdentity?
   ) throws(KVError) -> IncrementalHash {
     try authorize(.rootUserOrCertificate, identity)
-    return IncrementalHash(self, through: try hashedRevision(request.revision), nonKeyState: nil)
+    return IncrementalHash(self, through: try resolveHashRevision(request.revision), nonKeyState: nil)
   }
 
   /// Starts `HashKV` for a comparison between members. Returns nil if the revision is not stored.
@@ -112,13 +112,13 @@ extension KeySpace {
 
   /// Computes the `HashKV` hash synchronously, and returns it with the hashed revision.
   public func hash(at revision: Int64) throws(KVError) -> (hash: UInt32, revision: Int64) {
-    let through = try hashedRevision(revision)
+    let through = try resolveHashRevision(revision)
     var hasher = IncrementalHash(self, through: through, nonKeyState: nil)
     hasher.advance(bytesMax: .max)
     return (hasher.checksum.value, through)
   }
 
-  private func hashedRevision(_ requested: Int64) throws(KVError) -> Int64 {
-    try readRevision(RangeRequest(revision: requested), current: revision)
+  private func resolveHashRevision(_ requested: Int64) throws(KVError) -> Int64 {
+    try resolveReadRevision(RangeRequest(revision: requested), current: revision)
   }
 }

@@ -19,7 +19,7 @@ public struct IncrementalRangeRead {
   fileprivate var isTruncated = false
   fileprivate var sorter: RangeSorter?
   /// The response, which is complete once the read is finished.
-  public fileprivate(set) var response: RangeResult
+  public fileprivate(set) var response: IncrementalRangeResponse
   public fileprivate(set) var isFinished = false
 
   /// The cost of sorting one key, in equivalent key reads.
@@ -28,21 +28,21 @@ public struct IncrementalRangeRead {
 
 extension KeySpace {
   /// Returns approximately how many keys must be scanned to serve a range.
-  public func keysToRead(for request: RangeRequest) -> Int {
+  public func estimatedKeysToScan(for request: RangeRequest) -> Int {
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
-    return min(request.readLimit, count(range, at: revision, current: revision))
+    return min(request.readLimit, countKeys(range, at: revision, current: revision))
   }
 
   /// Starts reading a range that `RequestCheck.range` has validated. Single-key and count-only
   /// requests use `range` instead.
-  public mutating func startRange(
+  public mutating func startRangeRead(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader
   ) throws(KVError) -> IncrementalRangeRead {
     precondition(!request.rangeEnd.isEmpty && !request.countOnly, "there are keys to read")
-    if let permissions = try permissions(identity) { try check(request, permissions) }
-    let readRevision = try readRevision(request, current: revision)
+    if let permissions = try permissions(identity) { try checkPermission(request, permissions) }
+    let readRevision = try resolveReadRevision(request, current: revision)
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd).detached
-    var (head, response) = (ResponseWriter(header), RangeResult(isKeysOnly: request.keysOnly))
+    var (head, response) = (ResponseWriter(header), IncrementalRangeResponse(isKeysOnly: request.keysOnly))
     head.writeHeader(revision)
     response.head = head.buffer.take()
     pinnedRevisions.append(readRevision)
@@ -52,12 +52,12 @@ extension KeySpace {
   }
 
   /// Continues reading for at most `keysMax` keys.
-  public mutating func continueRange(_ rangeRead: inout IncrementalRangeRead, keysMax: Int) {
+  public mutating func continueRangeRead(_ rangeRead: inout IncrementalRangeRead, keysMax: Int) {
     precondition(!rangeRead.isFinished && keysMax > 0, "an open range is read in steps")
     let keys =
       rangeRead.sorter == nil ? keysMax : max(1, keysMax / IncrementalRangeRead.sortingCost)
     if let next = rangeRead.next {
-      scan(&rangeRead, from: next, keys: keys)
+      scanNextKeys(&rangeRead, from: next, keys: keys)
       if rangeRead.next != nil { return }
     }
     var budget = 2 * keys
@@ -68,30 +68,30 @@ extension KeySpace {
     }
     let count =
       rangeRead.isTruncated
-      ? count(rangeRead.range, at: rangeRead.revision, current: revision)
+      ? countKeys(rangeRead.range, at: rangeRead.revision, current: revision)
       : rangeRead.scannedKeyCount
     var tail = ByteBuffer()
     if rangeRead.accepted > rangeRead.request.responseLimit { tail.write(varint: 1, field: 3) }
     if count > 0 { tail.write(varint: UInt64(count), field: 4) }
     rangeRead.response.tail = tail.take()
-    abandonRange(rangeRead)
+    cancelRangeRead(rangeRead)
     rangeRead.isFinished = true
   }
 
   /// Scans the next keys, and adds those that pass the filters to the response or the sorter.
-  private func scan(_ rangeRead: inout IncrementalRangeRead, from next: Bytes, keys: Int) {
+  private func scanNextKeys(_ rangeRead: inout IncrementalRangeRead, from next: Bytes, keys: Int) {
     let isNewest = rangeRead.revision == revision
     let (responseLimit, readLimit) = (rangeRead.request.responseLimit, rangeRead.request.readLimit)
     var values: [UInt64] = []
     var cursor = tree.cursor(from: next, to: rangeRead.range.end)
-    let hasMore = tree.read(&cursor, limit: keys, countedOnly: isNewest, into: &values)
+    let hasMore = tree.readValues(&cursor, limit: keys, countedOnly: isNewest, into: &values)
     for value in values {
       let ordinal = value & ~KeyTree.uncounted
       let record =
-        isNewest ? log.record(ordinal) : log.record(from: ordinal, at: rangeRead.revision)
+        isNewest ? log.record(ordinal) : log.newestRecord(from: ordinal, at: rangeRead.revision)
       guard let record else { continue }
       rangeRead.scannedKeyCount += 1
-      guard rangeRead.request.accepts(record) else { continue }
+      guard rangeRead.request.passesRevisionFilters(record) else { continue }
       rangeRead.accepted += 1
       rangeRead.sorter?.add(record)
       let isPlain = rangeRead.sorter == nil
@@ -105,7 +105,7 @@ extension KeySpace {
   }
 
   /// Cancels an unfinished read.
-  public mutating func abandonRange(_ rangeRead: IncrementalRangeRead) {
+  public mutating func cancelRangeRead(_ rangeRead: IncrementalRangeRead) {
     guard !rangeRead.isFinished else { return }
     guard let pin = pinnedRevisions.firstIndex(of: rangeRead.revision) else {
       preconditionFailure("a reading that was not begun here, or ended twice")

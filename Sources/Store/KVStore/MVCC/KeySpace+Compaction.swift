@@ -39,14 +39,14 @@ extension KeySpace {
   mutating func applyCompact(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    let request: CompactionRequest = try RequestCheck.decode(command.body)
+    let request: CompactionRequest = try RequestValidator.decode(command.body)
     try authorize(.administrator, command.identity)
-    try rejectIfCorrupt()
+    try rejectIfCorruptAlarm()
     if request.revision <= compacted { throw .compacted }
     if request.revision > revision { throw .futureRevision }
     compacted = request.revision
     let tail = log.segments[log.tail]
-    if tail.supersededBytes > tail.bytes / 2 { log.seal() }
+    if tail.supersededBytes > tail.bytes / 2 { log.sealTailSegment() }
     startCompaction()
     writer.writeHeader(revision)
   }
@@ -83,21 +83,21 @@ extension KeySpace {
   ///
   /// With `leavesHoles`, a segment is rewritten only once a quarter of it is stale. Its checkpoints
   /// then require a binary that supports log format 3.
-  public mutating func compactSlice(bytesMax: Int, leavesHoles: Bool = false) {
+  public mutating func advanceCompaction(bytesMax: Int, leavesHoles: Bool = false) {
     var budget = bytesMax
     guard isCompacting, var progress = compaction else { return }
     compaction = nil
     while budget > 0, damagedSegment == nil {
       if progress.cleanup != nil {
-        cleanIndex(&progress, &budget)
+        removeCompactedKeysFromIndex(&progress, &budget)
       } else if var scan = progress.scan.take() {
-        filterRecords(&scan, at: progress.target, &budget)
+        selectRetainedRecords(&scan, at: progress.target, &budget)
         if scan.slot < log.segments[scan.position].count {
           progress.scan = scan
         } else {
-          finish(scan, &progress, leavesHoles: leavesHoles)
+          finishSegmentCompaction(scan, &progress, leavesHoles: leavesHoles)
         }
-      } else if !startNextSegment(&progress) {
+      } else if !startCompactingNextSegment(&progress) {
         return
       }
     }
@@ -105,8 +105,8 @@ extension KeySpace {
   }
 
   /// Selects the next segment that may have records to remove. Returns false if there is none.
-  private func startNextSegment(_ progress: inout CompactionProgress) -> Bool {
-    let start = partition(log.tail) { log.segments[$0].firstOrdinal < progress.next }
+  private func startCompactingNextSegment(_ progress: inout CompactionProgress) -> Bool {
+    let start = binarySearchBoundary(log.tail) { log.segments[$0].firstOrdinal < progress.next }
     for position in start..<log.tail {
       let segment = log.segments[position]
       let hasStale = segment.supersededBytes > 0 || segment.tombstoneCount > 0
@@ -119,7 +119,7 @@ extension KeySpace {
     return false
   }
 
-  private func filterRecords(
+  private func selectRetainedRecords(
     _ scan: inout CompactionProgress.SegmentScan, at target: Int64, _ budget: inout Int
   ) {
     let segment = log.segments[scan.position]
@@ -144,7 +144,7 @@ extension KeySpace {
   }
 
   /// Removes the records that were not retained from a segment.
-  private mutating func finish(
+  private mutating func finishSegmentCompaction(
     _ scan: CompactionProgress.SegmentScan, _ progress: inout CompactionProgress, leavesHoles: Bool
   ) {
     let segment = log.segments[scan.position]
@@ -152,28 +152,28 @@ extension KeySpace {
     let mustRewrite = progress.removesHoles && !segment.holes.isEmpty
     guard scan.retained.count < segment.count || mustRewrite else { return }
     if leavesHoles, !progress.removesHoles, scan.retainedBytes > segment.memory.count / 4 * 3 {
-      log.markHoles(scan.position, keeping: scan.retained)
+      log.markRecordsAsHoles(scan.position, keeping: scan.retained)
     } else {
-      rewrite(scan)
+      rewriteSegment(scan)
     }
     if !scan.deleted.isEmpty {
       progress.cleanup = CompactionProgress.IndexCleanup(records: scan.deleted)
     }
   }
 
-  private mutating func rewrite(_ scan: CompactionProgress.SegmentScan) {
+  private mutating func rewriteSegment(_ scan: CompactionProgress.SegmentScan) {
     let position = scan.position
     // Merge with a small preceding segment, so that the number of segments stays proportional to
     // the data.
     let isAfterSmall = position > 0 && log.segments[position - 1].bytes < log.segmentBytes / 4
     let before = isAfterSmall ? log.segments[position - 1] : nil
     var copy = LogSegment(capacity: (before?.bytes ?? LogSegment.headerBytes) + scan.retainedBytes)
-    if let before { for slot in 0..<before.count { copy.copy(slot, of: before) } }
-    for slot in scan.retained { copy.copy(slot, of: log.segments[position]) }
-    log.replace((isAfterSmall ? position - 1 : position)..<position + 1, by: copy)
+    if let before { for slot in 0..<before.count { copy.copyRecord(slot, of: before) } }
+    for slot in scan.retained { copy.copyRecord(slot, of: log.segments[position]) }
+    log.replaceSegments((isAfterSmall ? position - 1 : position)..<position + 1, by: copy)
   }
 
-  private mutating func cleanIndex(_ progress: inout CompactionProgress, _ budget: inout Int) {
+  private mutating func removeCompactedKeysFromIndex(_ progress: inout CompactionProgress, _ budget: inout Int) {
     guard var cleanup = progress.cleanup else { return }
     while budget > 0, cleanup.done < cleanup.records.count {
       let record = cleanup.records[cleanup.done].verified

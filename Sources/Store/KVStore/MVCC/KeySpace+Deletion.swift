@@ -18,15 +18,15 @@ struct RangeDeletion {
 
 extension KeySpace {
   /// Deletes at most `keysMax` more keys. When none remains, writes the response and returns true.
-  mutating func advance(
+  mutating func advanceDeletion(
     _ deletion: inout RangeDeletion, keysMax: Int, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) -> Bool {
-    for value in nextValues(of: &deletion, keysMax: keysMax) {
+    for value in nextIndexValues(of: &deletion, keysMax: keysMax) {
       guard let record = log.record(value) else {
         preconditionFailure("the index names a record that the log lacks")
       }
-      delete(record, &deletion.write)
+      deleteKey(record, &deletion.write)
       deletion.count += 1
       if deletion.request.prevKv && writer.isEnabled { deletion.previous.append(record) }
     }
@@ -39,7 +39,7 @@ extension KeySpace {
   }
 
   /// Returns the index values of the next live keys, and advances past them.
-  private func nextValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
+  private func nextIndexValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
     if range.isSingle {
@@ -48,14 +48,14 @@ extension KeySpace {
     }
     var values: [UInt64] = []
     var cursor = tree.cursor(from: start, to: range.end)
-    if tree.read(&cursor, limit: keysMax, countedOnly: true, into: &values) {
+    if tree.readValues(&cursor, limit: keysMax, countedOnly: true, into: &values) {
       deletion.next = tree.key(at: cursor)
     }
     return values
   }
 
   /// Deletes a key, given its newest record.
-  mutating func delete(_ record: LogRecord, _ write: inout WriteContext) {
+  mutating func deleteKey(_ record: LogRecord, _ write: inout WriteContext) {
     let key = record.key
     let ordinal = log.nextOrdinal
     _ = tree.set(key, to: ordinal | KeyTree.uncounted)

@@ -15,7 +15,7 @@ extension KeySpace {
   /// command.
   public mutating func prefetch(batch bytes: Bytes) {
     for offset in stride(from: 0, to: min(bytes.count, 256 << 10), by: 64) {
-      prefetcher.consume(Int64(bytes[offset]))
+      prefetcher.keepRead(Int64(bytes[offset]))
     }
   }
 

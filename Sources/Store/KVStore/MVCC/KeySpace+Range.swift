@@ -3,7 +3,7 @@ import EtcdAPI
 
 extension KeySpace {
   /// Returns the revision at which a range reads. `current` is the newest visible revision.
-  func readRevision(_ request: RangeRequest, current: Int64) throws(KVError) -> Int64 {
+  func resolveReadRevision(_ request: RangeRequest, current: Int64) throws(KVError) -> Int64 {
     guard request.revision > 0 else { return current }
     if request.revision > current { throw .futureRevision }
     // The state at the compacted revision itself is still complete.
@@ -12,27 +12,27 @@ extension KeySpace {
   }
 
   /// Writes a RangeResponse directly from the log. The caller must have validated `readRevision`.
-  func writeRange(
+  func writeRangeFromLog(
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) {
-    guard writer.isEnabled, form == .full || writer.admitRange() else { return }
+    guard writer.isEnabled, form == .full || writer.checkRangeFitsResponse() else { return }
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
     writer.writeHeader(current, form)
     if request.countOnly {
-      writer.write(Int64(count(range, at: readRevision, current: current)), field: 4)
+      writer.write(Int64(countKeys(range, at: readRevision, current: current)), field: 4)
       return
     }
     if range.isSingle, !request.isFiltered, !request.keysOnly {
       guard let record = record(of: range.start, at: readRevision) else { return }
-      record.write(into: &writer.buffer, field: 2)
+      record.writeKeyValue(into: &writer.buffer, field: 2)
       return writer.write(Int64(1), field: 4)
     }
     var records = records(range, at: readRevision, current: current, limit: request.readLimit)
     let count =
       records.count < request.readLimit
-      ? records.count : self.count(range, at: readRevision, current: current)
-    if request.isFiltered { records.removeAll { !request.accepts($0) } }
+      ? records.count : self.countKeys(range, at: readRevision, current: current)
+    if request.isFiltered { records.removeAll { !request.passesRevisionFilters($0) } }
     let more = records.count > request.responseLimit
     if request.isSorted {
       var ordering = RangeSorter(request)
@@ -44,7 +44,7 @@ extension KeySpace {
       if request.keysOnly {
         record.writeWithoutValue(into: &writer.buffer, field: 2)
       } else {
-        record.write(into: &writer.buffer, field: 2)
+        record.writeKeyValue(into: &writer.buffer, field: 2)
       }
     }
     writer.write(more, field: 3)
@@ -65,11 +65,11 @@ extension KeySpace {
     var hasMore = true
     while hasMore && records.count < limit {
       values.removeAll(keepingCapacity: true)
-      hasMore = tree.read(
+      hasMore = tree.readValues(
         &cursor, limit: min(1024, limit - records.count), countedOnly: isNewest, into: &values)
       for value in values {
         let ordinal = value & ~KeyTree.uncounted
-        let record = isNewest ? log.record(ordinal) : log.record(from: ordinal, at: revision)
+        let record = isNewest ? log.record(ordinal) : log.newestRecord(from: ordinal, at: revision)
         if let record { records.append(record) }
       }
     }
@@ -79,27 +79,27 @@ extension KeySpace {
   /// Returns a key's newest record at `revision`, or nil if the key did not exist.
   func record(of key: Bytes, at revision: Int64) -> LogRecord? {
     guard let value = tree.find(key) else { return nil }
-    return log.record(from: value & ~KeyTree.uncounted, at: revision)
+    return log.newestRecord(from: value & ~KeyTree.uncounted, at: revision)
   }
 
   /// Returns the number of keys in a range at `revision`.
   ///
   /// At the current revision, this is O(log n) using order statistics. For an earlier revision, it
   /// corrects the current count by the later changes, if they are few compared to the keys.
-  func count(_ range: KeyRange, at revision: Int64, current: Int64) -> Int {
+  func countKeys(_ range: KeyRange, at revision: Int64, current: Int64) -> Int {
     if range.isSingle { return record(of: range.start, at: revision) == nil ? 0 : 1 }
-    let now = tree.counted(from: range.start, to: range.end)
+    let now = tree.countEntries(from: range.start, to: range.end)
     if revision == current { return now }
     let since = log.ordinal(atOrAfterRevision: revision + 1)
     guard log.nextOrdinal - since <= UInt64(64 + tree.count / 8) else {
       return records(range, at: revision, current: current, limit: .max).count
     }
-    return now + countChange(range, from: since, at: revision)
+    return now + keyCountDifference(range, from: since, at: revision)
   }
 
   /// Returns the number of keys at `revision` minus the current number, by scanning the later
   /// changes.
-  private func countChange(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int {
+  private func keyCountDifference(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int {
     var change = 0
     guard var location = log.locate(atOrAfter: since) else { return 0 }
     while location.segment < log.segments.count {

@@ -11,13 +11,13 @@ extension KeySpace {
 
   /// Throws if the ranges of all branches together exceed the limit. It is called before a request
   /// is proposed, so members of different releases still apply the log identically.
-  public func checkScans(of request: TxnRequest) throws(KVError) {
+  public func checkScanLimit(of request: TxnRequest) throws(KVError) {
     var scans: [Scan] = []
-    request.collectScans(into: &scans)
+    request.collectScannedRanges(into: &scans)
     guard scans.count > Self.fullScansMax else { return }
     var remaining = max(Self.scannedKeysMin, Self.fullScansMax * tree.count)
     for (range, limit) in scans {
-      remaining -= min(limit, count(range, at: revision, current: revision))
+      remaining -= min(limit, countKeys(range, at: revision, current: revision))
       if remaining < 0 { throw .tooManyKeysScanned }
     }
   }
@@ -26,17 +26,17 @@ extension KeySpace {
 private typealias Scan = (range: KeyRange, limit: Int)
 
 extension TxnRequest {
-  fileprivate func collectScans(into scans: inout [Scan]) {
+  fileprivate func collectScannedRanges(into scans: inout [Scan]) {
     for compare in compare where !compare.rangeEnd.isEmpty {
       scans.append((KeyRange(key: compare.key, rangeEnd: compare.rangeEnd), .max))
     }
-    for operation in success { operation.collectScans(into: &scans) }
-    for operation in failure { operation.collectScans(into: &scans) }
+    for operation in success { operation.collectScannedRanges(into: &scans) }
+    for operation in failure { operation.collectScannedRanges(into: &scans) }
   }
 }
 
 extension RequestOp {
-  fileprivate func collectScans(into scans: inout [Scan]) {
+  fileprivate func collectScannedRanges(into scans: inout [Scan]) {
     switch request {
     case .range(let read) where !read.rangeEnd.isEmpty:
       // The count at an earlier revision may visit the whole range, whatever the limit.
@@ -44,7 +44,7 @@ extension RequestOp {
       scans.append((KeyRange(key: read.key, rangeEnd: read.rangeEnd), limit))
     case .deleteRange(let delete) where !delete.rangeEnd.isEmpty:
       scans.append((KeyRange(key: delete.key, rangeEnd: delete.rangeEnd), .max))
-    case .txn(let nested): nested.collectScans(into: &scans)
+    case .txn(let nested): nested.collectScannedRanges(into: &scans)
     case .range, .deleteRange, .put, nil: break
     }
   }

@@ -4,46 +4,46 @@ import EtcdAPI
 /// The branches that a Txn and its nested Txns take, after evaluating their compares.
 ///
 /// All compares see the state before the Txn (etcd compareToPath).
-struct TransactionPath {
+struct TransactionBranches {
   let succeeded: Bool
   let operations: [RequestOp]
   /// The paths of the nested Txns among `operations`, in order.
-  var nested: [TransactionPath] = []
+  var nested: [TransactionBranches] = []
 }
 
 extension KeySpace {
-  func resolve(_ request: TxnRequest) -> TransactionPath {
-    let succeeded = request.compare.allSatisfy { holds($0) }
-    var path = TransactionPath(
+  func selectBranches(_ request: TxnRequest) -> TransactionBranches {
+    let succeeded = request.compare.allSatisfy { isSatisfied($0) }
+    var path = TransactionBranches(
       succeeded: succeeded, operations: succeeded ? request.success : request.failure)
     for operation in path.operations {
-      if case .txn(let nested) = operation.request { path.nested.append(resolve(nested)) }
+      if case .txn(let nested) = operation.request { path.nested.append(selectBranches(nested)) }
     }
     return path
   }
 
   /// Checks everything that could fail before any operation runs, so that a Txn is atomic.
-  func precheck(_ path: TransactionPath) throws(KVError) {
+  func checkCanApply(_ path: TransactionBranches) throws(KVError) {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
       switch operation.request {
       case .range(let request):
-        try RequestCheck.check(request)
-        _ = try readRevision(request, current: revision)
+        try RequestValidator.validate(request)
+        _ = try resolveReadRevision(request, current: revision)
         // etcd compares a negative revision with the compacted revision only within a Txn.
         if request.revision != 0, request.revision < compacted { throw .compacted }
       case .put(let request):
-        try RequestCheck.check(request)
-        try precheck(request)
-      case .deleteRange(let request): try RequestCheck.check(request)
-      case .txn: if let next = nested.next() { try precheck(next) }
+        try RequestValidator.validate(request)
+        try checkCanApply(request)
+      case .deleteRange(let request): try RequestValidator.validate(request)
+      case .txn: if let next = nested.next() { try checkCanApply(next) }
       case nil: throw .keyNotFound
       }
     }
   }
 
-  mutating func run(
-    _ path: TransactionPath, _ write: inout WriteContext, _ writer: inout ResponseWriter,
+  mutating func executeTransaction(
+    _ path: TransactionBranches, _ write: inout WriteContext, _ writer: inout ResponseWriter,
     isNested: Bool = false
   ) {
     // The outer header has the revision after the Txn. It is known in advance, since it depends
@@ -59,21 +59,21 @@ extension KeySpace {
         let body = writer.startMessage(field: 1)
         let current = visibleRevision(write)
         let revision = request.revision > 0 ? request.revision : current
-        writeRange(request, at: revision, current: current, &writer, .nested)
+        writeRangeFromLog(request, at: revision, current: current, &writer, .nested)
         writer.endMessage(body)
       case .put(let request):
         let body = writer.startMessage(field: 2)
-        put(request, &write, &writer, .nested)
+        executePut(request, &write, &writer, .nested)
         writer.endMessage(body)
       case .deleteRange(let request):
         let body = writer.startMessage(field: 3)
         var deletion = RangeDeletion(request, in: write)
-        _ = advance(&deletion, keysMax: .max, &writer, .nested)
+        _ = advanceDeletion(&deletion, keysMax: .max, &writer, .nested)
         write = deletion.write
         writer.endMessage(body)
       case .txn:
         let body = writer.startMessage(field: 4)
-        if let next = nested.next() { run(next, &write, &writer, isNested: true) }
+        if let next = nested.next() { executeTransaction(next, &write, &writer, isNested: true) }
         writer.endMessage(body)
       case nil: preconditionFailure("empty operations are refused before")
       }
@@ -83,14 +83,14 @@ extension KeySpace {
 
   /// Whether running the path changes anything: it has a put, or a deletion of keys that exist
   /// before the Txn. A Txn cannot delete its own puts.
-  private func willChangeState(_ path: TransactionPath) -> Bool {
+  private func willChangeState(_ path: TransactionBranches) -> Bool {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
       switch operation.request {
       case .put: return true
       case .deleteRange(let request):
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
-        if count(range, at: revision, current: revision) > 0 { return true }
+        if countKeys(range, at: revision, current: revision) > 0 { return true }
       case .txn: if let next = nested.next(), willChangeState(next) { return true }
       case .range, nil: break
       }
@@ -99,7 +99,7 @@ extension KeySpace {
   }
 
   /// Runs a read-only Txn.
-  func read(_ path: TransactionPath, _ writer: inout ResponseWriter, isNested: Bool = false) {
+  func executeReadOnlyTransaction(_ path: TransactionBranches, _ writer: inout ResponseWriter, isNested: Bool = false) {
     writer.writeHeader(revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()
@@ -109,11 +109,11 @@ extension KeySpace {
       case .range(let request):
         let body = writer.startMessage(field: 1)
         let readRevision = request.revision > 0 ? request.revision : revision
-        writeRange(request, at: readRevision, current: revision, &writer, .nested)
+        writeRangeFromLog(request, at: readRevision, current: revision, &writer, .nested)
         writer.endMessage(body)
       case .txn:
         let body = writer.startMessage(field: 4)
-        if let next = nested.next() { read(next, &writer, isNested: true) }
+        if let next = nested.next() { executeReadOnlyTransaction(next, &writer, isNested: true) }
         writer.endMessage(body)
       case .put, .deleteRange, nil: preconditionFailure("a read-only Txn only reads")
       }
@@ -125,29 +125,29 @@ extension KeySpace {
 
   /// Evaluates a compare like etcd's applyCompare: every key in the range must satisfy it. An empty
   /// range counts as one key with all numbers zero, and fails any value comparison.
-  private func holds(_ compare: Compare) -> Bool {
+  private func isSatisfied(_ compare: Compare) -> Bool {
     let range = KeyRange(key: compare.key, rangeEnd: compare.rangeEnd)
-    if range.isSingle { return compare.holds(record(of: range.start, at: revision)) }
+    if range.isSingle { return compare.isSatisfiedBy(record(of: range.start, at: revision)) }
     var values: [UInt64] = []
     var cursor = tree.cursor(from: range.start, to: range.end)
     var hasMore = true
     var isEmpty = true
     while hasMore {
       values.removeAll(keepingCapacity: true)
-      hasMore = tree.read(&cursor, limit: 256, countedOnly: true, into: &values)
+      hasMore = tree.readValues(&cursor, limit: 256, countedOnly: true, into: &values)
       for value in values {
         isEmpty = false
-        if !compare.holds(log.record(value)) { return false }
+        if !compare.isSatisfiedBy(log.record(value)) { return false }
       }
     }
-    return !isEmpty || compare.holds(Optional<LogRecord>.none)
+    return !isEmpty || compare.isSatisfiedBy(Optional<LogRecord>.none)
   }
 }
 
 extension Compare {
-  fileprivate func holds(_ record: LogRecord?) -> Bool {
+  fileprivate func isSatisfiedBy(_ record: LogRecord?) -> Bool {
     if target == .value && record == nil { return false }
-    let order = order(of: record)
+    let order = comparisonResult(of: record)
     switch result {
     case .equal: return order == 0
     case .greater: return order > 0
@@ -160,8 +160,8 @@ extension Compare {
   /// Returns a negative, zero or positive number if the record's field is less than, equal to or
   /// greater than the request's value. A union value of another target counts as zero (etcd
   /// compareKV).
-  private func order(of record: LogRecord?) -> Int {
-    let fields = record?.knownFields ?? LogRecord.Fields()
+  private func comparisonResult(of record: LogRecord?) -> Int {
+    let fields = record?.knownFields ?? LogRecord.KeyValueFields()
     var expected: Int64 = 0
     let actual: Int64
     switch target {

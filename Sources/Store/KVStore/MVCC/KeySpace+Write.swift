@@ -40,7 +40,7 @@ extension KeySpace {
   }
 
   /// Checks that a put can be applied. All puts of a Txn are checked before any is applied.
-  func precheck(_ request: PutRequest) throws(KVError) {
+  func checkCanApply(_ request: PutRequest) throws(KVError) {
     if request.ignoreValue || request.ignoreLease {
       guard let value = tree.find(request.key), value & KeyTree.uncounted == 0 else {
         throw .keyNotFound
@@ -49,7 +49,7 @@ extension KeySpace {
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
   }
 
-  mutating func put(
+  mutating func executePut(
     _ request: PutRequest, _ write: inout WriteContext, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) {

@@ -1,16 +1,16 @@
 import Base
 
 /// The first segment that failed a checksum, shared by a revision log and all of its readers.
-final class DamageFlag {
+final class SegmentDamageReport {
   fileprivate(set) var segment: SegmentID?
 }
 
 /// The file that a mapped segment is read from. Its content can change at any time.
-final class SegmentSource {
+final class MappedSegmentSource {
   private let id: SegmentID
-  private let damage: DamageFlag
+  private let damage: SegmentDamageReport
 
-  init(_ id: SegmentID, reportingTo damage: DamageFlag) {
+  init(_ id: SegmentID, reportingTo damage: SegmentDamageReport) {
     (self.id, self.damage) = (id, damage)
   }
 
@@ -44,7 +44,7 @@ extension LogRecord {
   var verified: LogRecord {
     guard let source, metadataChecksum != checksums.metadata else { return self }
     source.reportDamage()
-    return Self.placeholder()
+    return Self.placeholderForDamagedRecord()
   }
 
   /// Verifies the value. Call it after reading the value, so that a concurrent change is detected.
@@ -71,7 +71,7 @@ extension LogRecord {
   }
 
   /// Returns a record that lets the current operation finish without parsing damaged bytes.
-  private static func placeholder() -> LogRecord {
+  private static func placeholderForDamagedRecord() -> LogRecord {
     var log = RevisionLog(segmentBytes: 1024)
     let put = LogChange.Put(value: Bytes(), createRevision: 1, version: 1, lease: 0)
     let change = LogChange(main: 1, sub: 0, key: "damaged", previous: 0, put: put)

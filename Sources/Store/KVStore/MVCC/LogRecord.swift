@@ -15,7 +15,7 @@ struct LogRecord {
   let memory: SegmentMemory
   let offset: Int
   /// Set if `memory` is a mapped file; `checksums` is valid only then.
-  var source: SegmentSource?
+  var source: MappedSegmentSource?
   var checksums = Checksums()
 
   var bodyLength: Int { Int(memory.load(at: offset, as: UInt32.self)) }
@@ -50,7 +50,7 @@ struct LogRecord {
   /// Each field has a variable of its own: with one `Fields` that a loop fills, Swift 6.3.1 lost
   /// the last field's store in release builds (`a key moves to the lease of its last put` caught
   /// it).
-  var fields: Fields? {
+  var fields: KeyValueFields? {
     let end = body.upperBound
     var position = keyRange.upperBound
     var createRevision: Int64 = 0
@@ -80,12 +80,12 @@ struct LogRecord {
       default: return nil
       }
     }
-    return Fields(
+    return KeyValueFields(
       createRevision: createRevision, modRevision: modRevision, version: version, lease: lease,
       value: value, valueField: valueField)
   }
 
-  struct Fields {
+  struct KeyValueFields {
     var createRevision: Int64 = 0
     var modRevision: Int64 = 0
     var version: Int64 = 0
@@ -97,7 +97,7 @@ struct LogRecord {
   }
 
   /// The fields of a record that was written locally or validated on arrival.
-  var knownFields: Fields {
+  var knownFields: KeyValueFields {
     guard let fields else { preconditionFailure("a stored record lost its shape") }
     return fields
   }
@@ -126,7 +126,7 @@ struct LogRecord {
   // MARK: Encoding
 
   /// Writes the KeyValue as the length-prefixed field `field` (1...15).
-  func write(into buffer: inout ByteBuffer, field: UInt8) {
+  func writeKeyValue(into buffer: inout ByteBuffer, field: UInt8) {
     let body = self.body
     buffer.write(field << 3 | 2)
     buffer.write(varint: UInt64(body.count))
@@ -167,10 +167,10 @@ struct LogChange {
 
   /// The size of the encoded KeyValue. Zero fields are omitted, as in protobuf.
   var bodyLength: Int {
-    var length = 1 + varintLength(UInt64(key.count)) + key.count + Self.length(main)
+    var length = 1 + varintLength(UInt64(key.count)) + key.count + Self.encodedFieldLength(main)
     if let put {
-      length += Self.length(put.createRevision) + Self.length(put.version)
-      length += Self.length(put.lease)
+      length += Self.encodedFieldLength(put.createRevision) + Self.encodedFieldLength(put.version)
+      length += Self.encodedFieldLength(put.lease)
       if !put.value.isEmpty {
         length += 1 + varintLength(UInt64(put.value.count)) + put.value.count
       }
@@ -178,7 +178,7 @@ struct LogChange {
     return length
   }
 
-  private static func length(_ number: Int64) -> Int {
+  private static func encodedFieldLength(_ number: Int64) -> Int {
     number == 0 ? 0 : 1 + varintLength(UInt64(bitPattern: number))
   }
 
@@ -186,19 +186,19 @@ struct LogChange {
     memory.append(0x0A)
     memory.append(varint: UInt64(key.count))
     memory.append(key)
-    if let put { Self.append(put.createRevision, 0x10, to: memory) }
-    Self.append(main, 0x18, to: memory)
+    if let put { Self.appendVarintField(put.createRevision, 0x10, to: memory) }
+    Self.appendVarintField(main, 0x18, to: memory)
     guard let put else { return }
-    Self.append(put.version, 0x20, to: memory)
+    Self.appendVarintField(put.version, 0x20, to: memory)
     if !put.value.isEmpty {
       memory.append(0x2A)
       memory.append(varint: UInt64(put.value.count))
       memory.append(put.value)
     }
-    Self.append(put.lease, 0x30, to: memory)
+    Self.appendVarintField(put.lease, 0x30, to: memory)
   }
 
-  private static func append(_ number: Int64, _ tag: UInt8, to memory: SegmentMemory) {
+  private static func appendVarintField(_ number: Int64, _ tag: UInt8, to memory: SegmentMemory) {
     guard number != 0 else { return }
     memory.append(tag)
     memory.append(varint: UInt64(bitPattern: number))

@@ -63,7 +63,7 @@ struct LogSegment {
   private var checksum = CRC32C()
   private var checksummed = 0
   /// Set if `memory` is a mapped file; `recordChecksums` then has one element per record.
-  private(set) var source: SegmentSource?
+  private(set) var source: MappedSegmentSource?
   private(set) var recordChecksums: [LogRecord.Checksums] = []
 
   init(capacity: Int) {
@@ -110,15 +110,15 @@ struct LogSegment {
     if ordinals.isEmpty {
       return ordinal <= firstOrdinal ? 0 : min(count, Int(clamping: ordinal - firstOrdinal))
     }
-    return partition(count) { ordinals[$0] < ordinal }
+    return binarySearchBoundary(count) { ordinals[$0] < ordinal }
   }
 
   /// Returns the first slot with at least this main revision, or `count` if there is none.
   func slot(atOrAfterRevision revision: Int64) -> Int {
-    partition(count) { record($0).main < revision }
+    binarySearchBoundary(count) { record($0).main < revision }
   }
 
-  mutating func supersede(_ slot: Int, by revision: Int64) {
+  mutating func markSuperseded(_ slot: Int, by revision: Int64) {
     if superseded[slot] == 0 { supersededBytes += record(slot).length }
     superseded[slot] = revision
   }
@@ -156,7 +156,7 @@ struct LogSegment {
 
   /// Returns this sealed segment with all records turned into holes, except those in the ascending
   /// `slots`.
-  func retaining(_ slots: [Int]) -> LogSegment {
+  func retainingOnlySlots(_ slots: [Int]) -> LogSegment {
     var filtered = LogSegment(memory, isSealed: true)
     (filtered.holes, filtered.holeBytes) = (holes, holeBytes)
     if let source {
@@ -184,7 +184,7 @@ struct LogSegment {
   }
 
   /// Switches to a mapped file with the same bytes.
-  mutating func move(to file: SegmentMemory, source: SegmentSource) {
+  mutating func switchToMappedFile(to file: SegmentMemory, source: MappedSegmentSource) {
     precondition(file.count == memory.count, "a segment's file has all of its bytes")
     recordChecksums = (0..<count).map { record($0).computeChecksums() }
     (memory, self.source) = (file, source)
@@ -195,7 +195,7 @@ struct LogSegment {
     checksummed = memory.count
   }
 
-  mutating func copy(_ slot: Int, of other: LogSegment) {
+  mutating func copyRecord(_ slot: Int, of other: LogSegment) {
     let (start, record) = (memory.count, other.record(slot))
     guard record.memory === other.memory else { return }
     memory.append(record.range, of: other.memory)
@@ -210,7 +210,7 @@ struct LogSegment {
 
 /// Returns the first index in 0..<count for which `isBefore` is false, by binary search. `isBefore`
 /// must be true for exactly the earlier indices.
-func partition(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
+func binarySearchBoundary(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
   var low = 0
   var high = count
   while low < high {

@@ -4,7 +4,7 @@ public import Base
 ///
 /// It references the log's records, and so uses 32 bytes per key regardless of the value size.
 /// Writes and compactions do not change it.
-public struct RangeResult {
+public struct IncrementalRangeResponse {
   /// The encoded header, which precedes the keys.
   var head = Bytes()
   /// The encoded fields `more` and `count`, which follow the keys.
@@ -48,7 +48,7 @@ public struct RangeResult {
 
   /// Writes the next part of the message: as many complete keys as fit into `bytesMax`, but at
   /// least one.
-  public mutating func write(bytesMax: Int = .max, into buffer: inout ByteBuffer) {
+  public mutating func writeNextPart(bytesMax: Int = .max, into buffer: inout ByteBuffer) {
     precondition(!isWritten, "an answer ends once")
     buffer.reserve(min(bytesMax, byteCount))
     let start = buffer.count
@@ -61,7 +61,7 @@ public struct RangeResult {
         if isKeysOnly {
           record.verified.writeWithoutValue(into: &buffer, field: 2)
         } else {
-          record.write(into: &buffer, field: 2)
+          record.writeKeyValue(into: &buffer, field: 2)
         }
         recordsWritten += 1
       }

@@ -86,7 +86,7 @@ extension RangeRequest {
     return needsAll || responseLimit == .max ? .max : responseLimit + 1
   }
 
-  func accepts(_ record: LogRecord) -> Bool {
+  func passesRevisionFilters(_ record: LogRecord) -> Bool {
     guard isFiltered else { return true }
     let fields = record.knownFields
     if minModRevision != 0 && fields.modRevision < minModRevision { return false }

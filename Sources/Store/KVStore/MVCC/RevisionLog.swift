@@ -16,7 +16,7 @@ struct RevisionLog: ~Copyable {
   private(set) var nextOrdinal: UInt64 = 1
   /// The size of all segments, excluding holes.
   private(set) var bytes: Int
-  var damage = DamageFlag()
+  var damage = SegmentDamageReport()
 
   init(segmentBytes: Int) {
     precondition(segmentBytes >= 1024, "a segment holds at least a few records")
@@ -38,7 +38,7 @@ struct RevisionLog: ~Copyable {
 
   /// Returns a key's newest record at `revision`, or nil if the key did not exist. The search
   /// starts at its record `ordinal`.
-  func record(from ordinal: UInt64, at revision: Int64) -> LogRecord? {
+  func newestRecord(from ordinal: UInt64, at revision: Int64) -> LogRecord? {
     var ordinal = ordinal
     while ordinal != 0, let record = record(ordinal) {
       if record.main <= revision { return record.isTombstone ? nil : record }
@@ -48,23 +48,23 @@ struct RevisionLog: ~Copyable {
   }
 
   /// Prefetches the memory that reading or superseding these records accesses first.
-  func prefetch(_ ordinals: [UInt64], isForWrites: Bool, by prefetch: inout Prefetch) {
+  func prefetch(_ ordinals: [UInt64], isForWrites: Bool, by prefetch: inout MemoryPrefetcher) {
     let bytes = isForWrites ? 128 : 384
     var locations: [(segment: Int, slot: Int)] = []
     locations.reserveCapacity(ordinals.count)
     for ordinal in ordinals { if let location = locate(of: ordinal) { locations.append(location) } }
     // This loop is kept short, so that its cache misses overlap.
     let offsets = locations.map { segment, slot in
-      if isForWrites { prefetch.consume(segments[segment].superseded[slot]) }
+      if isForWrites { prefetch.keepRead(segments[segment].superseded[slot]) }
       if slot < segments[segment].recordChecksums.count {
-        prefetch.consume(Int64(segments[segment].recordChecksums[slot].body))
+        prefetch.keepRead(Int64(segments[segment].recordChecksums[slot].body))
       }
       return segments[segment].offsets[slot]
     }
     for (location, offset) in zip(locations, offsets) {
-      prefetch.add(segments[location.segment].memory, at: Int(offset), bytes: bytes)
+      prefetch.addRange(segments[location.segment].memory, at: Int(offset), bytes: bytes)
     }
-    prefetch.load()
+    prefetch.loadIntoCache()
   }
 
   private func locate(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
@@ -80,7 +80,7 @@ struct RevisionLog: ~Copyable {
   }
 
   func locate(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
-    var segment = max(0, partition(segments.count) { starts[$0] <= ordinal } - 1)
+    var segment = max(0, binarySearchBoundary(segments.count) { starts[$0] <= ordinal } - 1)
     var slot = segments[segment].slot(atOrAfter: ordinal)
     while slot == segments[segment].count {
       if segment == tail { return nil }
@@ -94,14 +94,14 @@ struct RevisionLog: ~Copyable {
   func ordinal(atOrAfterRevision revision: Int64) -> UInt64 {
     // Only the tail can be empty.
     let filled = segments[tail].isEmpty ? tail : segments.count
-    let segment = partition(filled) { segments[$0].lastRevision < revision }
+    let segment = binarySearchBoundary(filled) { segments[$0].lastRevision < revision }
     guard segment < filled else { return nextOrdinal }
     let slot = segments[segment].slot(atOrAfterRevision: revision)
     return damage.segment == nil ? segments[segment].ordinal(slot) : nextOrdinal
   }
 
   /// Returns the revision that superseded a record, or 0.
-  func superseded(_ ordinal: UInt64) -> Int64 {
+  func supersedingRevision(_ ordinal: UInt64) -> Int64 {
     guard let (segment, slot) = locate(of: ordinal) else { return 0 }
     return segments[segment].superseded[slot]
   }
@@ -112,7 +112,7 @@ struct RevisionLog: ~Copyable {
   mutating func append(_ change: LogChange, wall: WallTime, user: Bytes) -> UInt64 {
     let bodyLength = change.bodyLength
     let length = LogRecord.headerBytes + bodyLength + user.count
-    if segments[tail].memory.remaining < length { seal(nextCapacity: length) }
+    if segments[tail].memory.remaining < length { sealTailSegment(nextCapacity: length) }
     let ordinal = nextOrdinal
     nextOrdinal += 1
     let memory = segments[tail].memory
@@ -131,17 +131,17 @@ struct RevisionLog: ~Copyable {
     precondition(memory.count == start + length, "a record has the length that was computed")
     segments[tail].registerRecord(at: start, superseded: 0)
     bytes += length
-    supersede(change.previous, by: change.main)
+    markSuperseded(change.previous, by: change.main)
     return ordinal
   }
 
-  mutating func supersede(_ ordinal: UInt64, by revision: Int64) {
+  mutating func markSuperseded(_ ordinal: UInt64, by revision: Int64) {
     guard ordinal != 0, let (segment, slot) = locate(of: ordinal) else { return }
-    segments[segment].supersede(slot, by: revision)
+    segments[segment].markSuperseded(slot, by: revision)
   }
 
   /// Seals the tail and starts a new one with space for a record of `nextCapacity` bytes.
-  mutating func seal(nextCapacity: Int = 0) {
+  mutating func sealTailSegment(nextCapacity: Int = 0) {
     guard !segments[tail].isEmpty else {
       let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
       segments[tail] = LogSegment(capacity: capacity)
@@ -162,26 +162,26 @@ struct RevisionLog: ~Copyable {
   }
 
   /// Switches a sealed segment to its mapped file. Returns false if the file does not match.
-  mutating func map(_ position: Int, to file: any MappedFile) -> Bool {
+  mutating func mapSegment(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
     guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {
       return false
     }
-    let source = SegmentSource(segmentIDs[position], reportingTo: damage)
-    segments[position].move(to: memory, source: source)
+    let source = MappedSegmentSource(segmentIDs[position], reportingTo: damage)
+    segments[position].switchToMappedFile(to: memory, source: source)
     file.releasePages()
     return true
   }
 
   /// Releases the loaded pages of mapped files to the system.
-  func releasePages() {
+  func releaseMappedPages() {
     for segment in segments { segment.memory.file?.releasePages() }
   }
 
   // MARK: Replacing
 
   /// Replaces sealed segments with one that has fewer records, or removes them if it is empty.
-  mutating func replace(_ range: Range<Int>, by segment: LogSegment) {
+  mutating func replaceSegments(_ range: Range<Int>, by segment: LogSegment) {
     precondition(range.upperBound <= tail, "the tail is not replaced")
     for position in range { bytes -= segments[position].bytes }
     guard !segment.isEmpty else {
@@ -199,20 +199,20 @@ struct RevisionLog: ~Copyable {
   }
 
   /// Turns a sealed segment's records into holes, except those in the non-empty `slots`.
-  mutating func markHoles(_ position: Int, keeping slots: [Int]) {
+  mutating func markRecordsAsHoles(_ position: Int, keeping slots: [Int]) {
     precondition(position < tail && !slots.isEmpty, "a sealed segment remains")
-    let filtered = segments[position].retaining(slots)
+    let filtered = segments[position].retainingOnlySlots(slots)
     bytes += filtered.bytes - segments[position].bytes
     segments[position] = filtered
     starts[position] = filtered.firstOrdinal
   }
 
   /// Adds a sealed segment from a checkpoint. The tail must still be empty.
-  mutating func adopt(_ segment: LogSegment, _ id: SegmentID) {
+  mutating func addRestoredSegment(_ segment: LogSegment, _ id: SegmentID) {
     precondition(segments[tail].isEmpty, "sealed segments come before the tail")
     var segment = segment
     if segment.memory.file != nil {
-      segment.move(to: segment.memory, source: SegmentSource(id, reportingTo: damage))
+      segment.switchToMappedFile(to: segment.memory, source: MappedSegmentSource(id, reportingTo: damage))
     }
     segments.insert(segment, at: tail)
     segmentIDs.append(id)
@@ -222,7 +222,7 @@ struct RevisionLog: ~Copyable {
   }
 
   /// Sets the tail from a checkpoint, after its sealed segments were added.
-  mutating func adopt(tail segment: LogSegment, nextOrdinal next: UInt64) {
+  mutating func restore(tail segment: LogSegment, nextOrdinal next: UInt64) {
     bytes += segment.bytes - segments[tail].bytes
     segments[tail] = segment
     starts[tail] = segment.isEmpty ? next : segment.firstOrdinal

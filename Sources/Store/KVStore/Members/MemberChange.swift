@@ -108,12 +108,12 @@ extension KeySpace {
     case .failure(let rejection): throw .member(rejection)
     case .success(let next):
       guard next.version == (memberList?.version ?? 0) + 1 else { throw .member(.overtaken) }
-      adopt(next)
+      installMemberList(next)
     }
   }
 
   /// Installs a member list, and drops the attributes and alarms of removed members.
-  mutating func adopt(_ next: MemberList) {
+  mutating func installMemberList(_ next: MemberList) {
     memberList = next
     memberAttributes.removeAll { next[$0.member] == nil }
     alarmMembers.removeAll { next.hasRemoved(NodeID($0.memberID)) }

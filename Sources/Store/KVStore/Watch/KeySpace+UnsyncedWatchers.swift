@@ -17,41 +17,41 @@ extension KeySpace {
   private static var sharedScanEventsMax: Int { 64 }
 
   /// Serves one batch for a stream's oldest unsynced watcher.
-  mutating func serveUnsynced(
-    _ stream: UInt64, _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
+  mutating func serveOldestUnsyncedWatcher(
+    _ stream: UInt64, _ budget: inout WatchDeliveryBudget, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
     hub.streams[stream]?.isQueued = false
     guard hub.streams[stream]?.isCongested == false,
       let slot = hub.streams[stream]?.unsynced.popFirst()
     else { return }
-    defer { hub.enqueueStream(stream) }
+    defer { hub.enqueueUnsyncedStream(stream) }
     let watcher = hub.watchers[slot]
     if watcher.nextRevision < compacted { return endWatch(slot, .compacted(compacted)) }
-    var pass = WatchPass()
+    var pass = WatchRecordBatch()
     var events: [Range<Int>] = []
     var scanned = 0
     let start = output.buffer.count
-    let end = readUnsynced(watcher, &pass, &events, &scanned)
+    let end = readUnsyncedEvents(watcher, &pass, &events, &scanned)
     guard damagedSegment == nil else { return }
     hub.watchers[slot].nextRevision = end + 1
     if configuration.plantedBug.is(.lateWatcherSkips) { hub.watchers[slot].nextRevision += 1 }
     if !events.isEmpty {
-      writer.events(watcher, events, of: pass.encoded, revision: end, into: &output)
+      writer.writeEvents(watcher, events, of: pass.encoded, revision: end, into: &output)
       hub.watchers[slot].lastSent = now
     }
     budget.records -= max(1, scanned)
     budget.bytes -= output.buffer.count - start
     if scanned >= Self.sharedScanRecordsMin, events.count < Self.sharedScanEventsMax {
-      shareScan(
+      advanceOtherUnsyncedWatchers(
         through: watcher.nextRevision...end, &budget, now, writer, &output, startingWith: stream)
     }
-    if end == hub.position { hub.sync(slot) } else { hub.streams[stream]?.unsynced.append(slot) }
+    if end == hub.position { hub.markSynced(slot) } else { hub.streams[stream]?.unsynced.append(slot) }
   }
 
   /// Reads an unsynced watcher's next events from the log. Returns the last revision read.
-  private func readUnsynced(
-    _ watcher: Watcher, _ pass: inout WatchPass, _ events: inout [Range<Int>], _ scanned: inout Int
+  private func readUnsyncedEvents(
+    _ watcher: Watcher, _ pass: inout WatchRecordBatch, _ events: inout [Range<Int>], _ scanned: inout Int
   ) -> Int64 {
     var through = watcher.nextRevision - 1
     let first = log.ordinal(atOrAfterRevision: watcher.nextRevision)
@@ -69,7 +69,7 @@ extension KeySpace {
         guard watcher.accepts(record), watcher.range.contains(record.key) else { continue }
         let position = pass.add(record)
         events.append(
-          pass.event(
+          pass.encodedEventRange(
             position, for: watcher, compacted: compacted, log: log))
       }
       location = (location.segment + 1, 0)
@@ -78,46 +78,46 @@ extension KeySpace {
   }
 
   /// Advances the other unsynced watchers in a revision range to its end, within the budget.
-  private mutating func shareScan(
-    through revisions: ClosedRange<Int64>, _ budget: inout PumpBudget, _ now: Instant,
+  private mutating func advanceOtherUnsyncedWatchers(
+    through revisions: ClosedRange<Int64>, _ budget: inout WatchDeliveryBudget, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput, startingWith stream: UInt64
   ) {
     let streams = [stream] + (0..<hub.queue.count).map { hub.queue[$0] }
     let participants = streams.flatMap { hub.unsyncedWatchers(of: $0, nextRevisionIn: revisions) }
     guard !participants.isEmpty else { return }
-    var pass = WatchPass()
-    let matchedRecords = read(revisions, for: participants, into: &pass)
+    var pass = WatchRecordBatch()
+    let matchedRecords = readMatchingRecords(revisions, for: participants, into: &pass)
     budget.records -= participants.count
     var caughtUp: [Int] = []
     for (slot, records) in zip(participants, matchedRecords)
     where records.count < Self.sharedScanEventsMax {
       let watcher = hub.watchers[slot]
       if !records.isEmpty {
-        guard budget.bytes > 0, let events = encode(records, for: watcher, &pass, &budget) else {
+        guard budget.bytes > 0, let events = encodeEvents(records, for: watcher, &pass, &budget) else {
           continue
         }
-        writer.events(
+        writer.writeEvents(
           watcher, events, of: pass.encoded, revision: revisions.upperBound, into: &output)
         hub.watchers[slot].lastSent = now
       }
       hub.watchers[slot].nextRevision = revisions.upperBound + 1
       if revisions.upperBound == hub.position { caughtUp.append(slot) }
     }
-    hub.sync(unsynced: caughtUp)
+    hub.markSynced(unsynced: caughtUp)
   }
 
   /// Returns, for each watcher, the positions of its records in the pass, up to
   /// `sharedScanEventsMax`.
-  private func read(
-    _ revisions: ClosedRange<Int64>, for participants: [Int], into pass: inout WatchPass
+  private func readMatchingRecords(
+    _ revisions: ClosedRange<Int64>, for participants: [Int], into pass: inout WatchRecordBatch
   ) -> [[Int]] {
     var ranges = IntervalTree<Int>()
-    func bounds(of participant: Int) -> (start: Bytes, end: Bytes?) {
+    func keyBounds(of participant: Int) -> (start: Bytes, end: Bytes?) {
       let range = hub.watchers[participants[participant]].range
       return (range.start, range.isSingle ? Bytes(joining: [range.start, Bytes([0])]) : range.end)
     }
     for participant in participants.indices {
-      let (start, end) = bounds(of: participant)
+      let (start, end) = keyBounds(of: participant)
       ranges.insert(start, end, participant)
     }
     var matchedRecords = [[Int]](repeating: [], count: participants.count)
@@ -136,7 +136,7 @@ extension KeySpace {
         for participant in matches where hub.watchers[participants[participant]].accepts(record) {
           matchedRecords[participant].append(position)
           guard matchedRecords[participant].count == Self.sharedScanEventsMax else { continue }
-          let (start, end) = bounds(of: participant)
+          let (start, end) = keyBounds(of: participant)
           _ = ranges.remove(start, end, participant)
         }
       }
@@ -146,13 +146,13 @@ extension KeySpace {
   }
 
   /// Returns a watcher's encoded events, or nil if they are too large for one response.
-  private func encode(
-    _ records: [Int], for watcher: Watcher, _ pass: inout WatchPass, _ budget: inout PumpBudget
+  private func encodeEvents(
+    _ records: [Int], for watcher: Watcher, _ pass: inout WatchRecordBatch, _ budget: inout WatchDeliveryBudget
   ) -> [Range<Int>]? {
     var events: [Range<Int>] = []
     var bytes = 0
     for position in records {
-      let event = pass.event(
+      let event = pass.encodedEventRange(
         position, for: watcher, compacted: compacted, log: log)
       events.append(event)
       bytes += event.count

@@ -8,7 +8,7 @@ extension KeySpace {
   public var watchStreamCount: Int { hub.streams.count }
 
   /// Handles a request from a stream's client, and writes any immediate response.
-  public mutating func watch(
+  public mutating func handleWatchRequest(
     stream: UInt64, request: WatchRequest, identity: ClientIdentity?, now: Instant,
     header: ResponseHeader, into output: inout WatchOutput
   ) {
@@ -18,12 +18,12 @@ extension KeySpace {
     case .create(let create): createWatch(stream, create, identity, now, writer, &output)
     case .cancel(let cancel):
       if let slot = hub.streams[stream]?.slots[cancel.watchID] {
-        hub.remove(slot)
+        hub.removeWatcher(slot)
       } else if hub.streams[stream]?.compacted.remove(cancel.watchID) == nil {
         // Cancelling an unknown id gets no reply.
         return
       }
-      writer.canceled(stream, cancel.watchID, revision: revision, into: &output)
+      writer.writeCanceled(stream, cancel.watchID, revision: revision, into: &output)
     case .progress:
       guard hub.streams[stream]?.isProgressRequested == false else { return }
       hub.streams[stream]?.isProgressRequested = true
@@ -37,7 +37,7 @@ extension KeySpace {
     guard let closed = hub.streams[stream] else { return }
     // Clear the queue first, because removing each watch would otherwise scan it.
     hub.streams[stream]?.unsynced.removeAll()
-    for slot in closed.slots.values.sorted() { hub.remove(slot) }
+    for slot in closed.slots.values.sorted() { hub.removeWatcher(slot) }
     hub.streams[stream] = nil
     hub.pendingProgressStreams.removeAll { $0 == stream }
     hub.cancellations.removeAll { $0.stream == stream }
@@ -48,13 +48,13 @@ extension KeySpace {
   public mutating func setCongested(stream: UInt64, _ isCongested: Bool) {
     guard hub.streams[stream] != nil else { return }
     hub.streams[stream]?.isCongested = isCongested
-    hub.enqueueStream(stream)
+    hub.enqueueUnsyncedStream(stream)
   }
 
   /// Takes over the watches of the state that a snapshot replaces. They continue without a gap, or
   /// end with a compaction error.
-  public mutating func adoptWatches(of replaced: inout KeySpace) {
-    hub = WatchHub()
+  public mutating func takeOverWatches(of replaced: inout KeySpace) {
+    hub = WatcherRegistry()
     swap(&hub, &replaced.hub)
     for slot in hub.slots where hub.watchers[slot].isSynced {
       let next = max(hub.watchers[slot].nextRevision, hub.position + 1)
@@ -62,7 +62,7 @@ extension KeySpace {
     }
     hub.position = revision
     hub.nextOrdinal = log.nextOrdinal
-    recheckAllWatchers()
+    cancelUnauthorizedWatches()
   }
 
   private mutating func createWatch(
@@ -75,27 +75,27 @@ extension KeySpace {
     ).detached
     let grants: [Bytes]
     do throws(KVError) {
-      grants = try watchGrants(range, identity)
+      grants = try authorizeWatch(range, identity)
     } catch {
       let reason = cancelReason(error, for: identity)
-      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
+      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
     }
     if request.startRevision < 0 {
       let reason = KVError.compacted.status.text
-      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
+      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
     }
     if range.isEmpty {
       let reason = "mvcc: watcher range is empty"
-      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
+      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
     }
-    guard let id = watchID(stream, request.watchID) else {
+    guard let id = allocateWatchID(stream, request.watchID) else {
       let reason = "mvcc: duplicate watch ID provided on the WatchStream"
-      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
+      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
     }
-    writer.created(stream, id, revision: revision, into: &output)
+    writer.writeCreated(stream, id, revision: revision, into: &output)
     if request.startRevision > 0 && request.startRevision < compacted {
-      hub.streams[stream]?.recordCompacted(id)
-      return writer.compacted(stream, id, compactRevision: compacted, into: &output)
+      hub.streams[stream]?.recordCompactedWatch(id)
+      return writer.writeCompacted(stream, id, compactRevision: compacted, into: &output)
     }
     if hub.count == 0 {
       hub.position = revision
@@ -112,12 +112,12 @@ extension KeySpace {
         nextRevision: request.startRevision == 0 ? revision + 1 : request.startRevision,
         grants: grants,
         lastSent: now))
-    if hub.watchers[slot].nextRevision > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
+    if hub.watchers[slot].nextRevision > hub.position { hub.markSynced(slot) } else { hub.enqueueUnsyncedWatcher(slot) }
   }
 
   /// Returns the client's chosen ID, or nil if it is in use. If the client chose none, returns the
   /// next free ID.
-  private mutating func watchID(_ stream: UInt64, _ chosen: Int64) -> Int64? {
+  private mutating func allocateWatchID(_ stream: UInt64, _ chosen: Int64) -> Int64? {
     guard var state = hub.streams[stream] else { return nil }
     if chosen != 0 { return state.slots[chosen] == nil ? chosen : nil }
     while state.slots[state.nextID] != nil { state.nextID += 1 }
@@ -129,12 +129,12 @@ extension KeySpace {
   // MARK: Permissions
 
   /// Throws unless the watch is permitted. Returns the grant keys on which it depends, if any.
-  private func watchGrants(
+  private func authorizeWatch(
     _ range: KeyRange, _ identity: ClientIdentity?
   ) throws(KVError) -> [Bytes] {
     guard let permissions = try permissions(identity) else { return [] }
     if permissions.covers(range, .read) { return [] }
-    let grants = range.isSingle ? liveGrants(range.start, permissions) : []
+    let grants = range.isSingle ? existingGrantKeys(range.start, permissions) : []
     if grants.isEmpty { throw .permissionDenied }
     return grants
   }
@@ -152,11 +152,11 @@ extension KeySpace {
   }
 
   /// Cancels the watches that a change of certificate roles, users or roles has made forbidden.
-  mutating func recheckAllWatchers() {
+  mutating func cancelUnauthorizedWatches() {
     for slot in hub.slots {
       let watcher = hub.watchers[slot]
       do throws(KVError) {
-        hub.setGrants(try watchGrants(watcher.range, watcher.identity), of: slot)
+        hub.setGrantKeys(try authorizeWatch(watcher.range, watcher.identity), of: slot)
       } catch {
         endWatch(slot, .rejected(reason: cancelReason(error, for: watcher.identity)))
       }
@@ -164,11 +164,11 @@ extension KeySpace {
   }
 
   /// Removes a watch and queues a notification for its client.
-  mutating func endWatch(_ slot: Int, _ cause: WatchHub.Cancellation.Cause) {
+  mutating func endWatch(_ slot: Int, _ cause: WatcherRegistry.Cancellation.Cause) {
     let watcher = hub.watchers[slot]
-    if case .compacted = cause { hub.streams[watcher.stream]?.recordCompacted(watcher.id) }
+    if case .compacted = cause { hub.streams[watcher.stream]?.recordCompactedWatch(watcher.id) }
     hub.cancellations.append(
-      WatchHub.Cancellation(stream: watcher.stream, id: watcher.id, cause: cause))
-    hub.remove(slot)
+      WatcherRegistry.Cancellation(stream: watcher.stream, id: watcher.id, cause: cause))
+    hub.removeWatcher(slot)
   }
 }

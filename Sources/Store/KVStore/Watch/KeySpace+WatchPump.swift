@@ -7,29 +7,29 @@ extension KeySpace {
   /// Stops after about `bytesMax` bytes of responses. All events of a revision are in one response,
   /// unless the watch requested fragments. Watches with progress_notify get a progress notification
   /// after being idle for `progressPeriod` (`--watch-progress-notify-interval`).
-  public mutating func pumpWatches(
+  public mutating func deliverWatchEvents(
     bytesMax: Int, now: Instant, progressPeriod: Duration, header: ResponseHeader,
     into output: inout WatchOutput
   ) -> Bool {
     let writer = WatchResponseWriter(header, fragmentBytes: watchFragmentBytes)
-    var budget = PumpBudget(bytes: bytesMax, records: 32 * 1024)
+    var budget = WatchDeliveryBudget(bytes: bytesMax, records: 32 * 1024)
     while hub.position < revision && !budget.isExhausted && damagedSegment == nil {
-      notifySynced(&budget, now, writer, &output)
+      notifySyncedWatchers(&budget, now, writer, &output)
     }
     sendCancellations(writer, &output)
     while !budget.isExhausted, let stream = hub.queue.popFirst() {
-      serveUnsynced(stream, &budget, now, writer, &output)
+      serveOldestUnsyncedWatcher(stream, &budget, now, writer, &output)
     }
     sendCancellations(writer, &output)
-    if hub.position == revision { sendProgress(now, progressPeriod, writer, &output) }
+    if hub.position == revision { sendProgressNotifications(now, progressPeriod, writer, &output) }
     return hub.position < revision || !hub.queue.isEmpty
   }
 
   // MARK: Synced watchers
 
   /// Sends the next few revisions to synced watchers.
-  private mutating func notifySynced(
-    _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
+  private mutating func notifySyncedWatchers(
+    _ budget: inout WatchDeliveryBudget, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
     guard hub.syncedCount > 0 || !hub.grants.isEmpty else {
@@ -37,7 +37,7 @@ extension KeySpace {
       hub.nextOrdinal = log.nextOrdinal
       return
     }
-    var pass = WatchPass()
+    var pass = WatchRecordBatch()
     var through = hub.position
     let start = output.buffer.count
     var scanned = 0
@@ -60,19 +60,19 @@ extension KeySpace {
         scanned += 1
         let key = record.key
         slots.removeAll(keepingCapacity: true)
-        hub.match(key, into: &slots)
+        hub.collectMatchingWatchers(key, into: &slots)
         if !slots.isEmpty {
           let position = pass.add(record)
           for slot in slots where hub.watchers[slot].accepts(record) {
             if hub.streams[hub.watchers[slot].stream]?.isCongested == true {
               hub.markUnsynced(slot, from: record.main)
             } else {
-              pass.link(position, to: slot, of: &hub)
+              pass.assignRecord(position, to: slot, of: &hub)
               bytes += record.bodyLength
             }
           }
         }
-        if record.isTombstone { revokeGrant(key, &revoked) }
+        if record.isTombstone { handleGrantKeyDeletion(key, &revoked) }
       }
       location = (location.segment + 1, 0)
     }
@@ -86,7 +86,7 @@ extension KeySpace {
   }
 
   private mutating func sendEvents(
-    _ pass: inout WatchPass, _ now: Instant, _ writer: WatchResponseWriter,
+    _ pass: inout WatchRecordBatch, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
     var events: [Range<Int>] = []
@@ -96,7 +96,7 @@ extension KeySpace {
       var link = watcher.firstEvent
       while link >= 0 {
         events.append(
-          pass.event(
+          pass.encodedEventRange(
             pass.links[link].record, for: watcher, compacted: compacted,
             log: log))
         link = pass.links[link].next
@@ -104,17 +104,17 @@ extension KeySpace {
       hub.watchers[slot].firstEvent = -1
       hub.watchers[slot].lastEvent = -1
       hub.watchers[slot].lastSent = now
-      writer.events(
+      writer.writeEvents(
         watcher, events, of: pass.encoded, revision: hub.position, into: &output)
     }
   }
 
   /// Handles the deletion of a grant key. Watches that depend only on it see nothing after this
   /// revision.
-  private mutating func revokeGrant(_ key: Bytes, _ revoked: inout [Int]) {
+  private mutating func handleGrantKeyDeletion(_ key: Bytes, _ revoked: inout [Int]) {
     guard !hub.grants.isEmpty, let slots = hub.grants[key] else { return }
     for slot in slots {
-      hub.setGrants(hub.watchers[slot].grants.filter { $0 != key }, of: slot)
+      hub.setGrantKeys(hub.watchers[slot].grants.filter { $0 != key }, of: slot)
       guard hub.watchers[slot].grants.isEmpty else { continue }
       revoked.append(slot)
       hub.watchers[slot].nextRevision = .max
@@ -127,10 +127,10 @@ extension KeySpace {
     for cancellation in hub.cancellations {
       switch cancellation.cause {
       case .rejected(let reason):
-        writer.canceled(
+        writer.writeCanceled(
           cancellation.stream, cancellation.id, revision: revision, reason: reason, into: &output)
       case .compacted(let compactRevision):
-        writer.compacted(
+        writer.writeCompacted(
           cancellation.stream, cancellation.id, compactRevision: compactRevision, into: &output)
       }
     }
@@ -139,7 +139,7 @@ extension KeySpace {
 
   // MARK: Progress
 
-  private mutating func sendProgress(
+  private mutating func sendProgressNotifications(
     _ now: Instant, _ period: Duration, _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
     var pendingStreams: [UInt64] = []
@@ -147,10 +147,10 @@ extension KeySpace {
     for number in pendingStreams {
       guard let stream = hub.streams[number] else { continue }
       if stream.unsynced.isEmpty, !stream.isCongested,
-        stream.slots.values.allSatisfy({ hasReachedStart(of: hub.watchers[$0]) })
+        stream.slots.values.allSatisfy({ hasReachedStartRevision(of: hub.watchers[$0]) })
       {
         hub.streams[number]?.isProgressRequested = false
-        writer.progress(number, -1, revision: revision, into: &output)
+        writer.writeProgress(number, -1, revision: revision, into: &output)
       } else {
         hub.pendingProgressStreams.append(number)
       }
@@ -163,10 +163,10 @@ extension KeySpace {
     var next: Instant?
     for slot in hub.slots where hub.watchers[slot].wantsProgress {
       let watcher = hub.watchers[slot]
-      if watcher.isSynced, now - watcher.lastSent >= period, hasReachedStart(of: watcher),
+      if watcher.isSynced, now - watcher.lastSent >= period, hasReachedStartRevision(of: watcher),
         hub.streams[watcher.stream]?.isCongested == false
       {
-        writer.progress(watcher.stream, watcher.id, revision: revision, into: &output)
+        writer.writeProgress(watcher.stream, watcher.id, revision: revision, into: &output)
         hub.watchers[slot].lastSent = now
       }
       let due = max(hub.watchers[slot].lastSent + period, now + .milliseconds(100))
@@ -177,7 +177,7 @@ extension KeySpace {
 
   /// Clients resume after the revision of a progress notification, so an earlier revision would
   /// make them receive events from before their start.
-  private func hasReachedStart(of watcher: Watcher) -> Bool {
+  private func hasReachedStartRevision(of watcher: Watcher) -> Bool {
     watcher.nextRevision - 1 <= revision || configuration.plantedBug.is(.progressBeforeStart)
   }
 }

@@ -2,14 +2,14 @@ public import Base
 
 /// Encoded WatchResponses for clients, in order per stream.
 public struct WatchOutput: Sendable {
-  public struct Item: Hashable, Sendable {
+  public struct EncodedResponse: Hashable, Sendable {
     /// The caller's stream ID.
     public let stream: UInt64
     /// The encoded WatchResponse is this range of `buffer`.
     public let bytes: Range<Int>
   }
 
-  public var items: [Item]
+  public var items: [EncodedResponse]
   public var buffer: ByteBuffer
   public internal(set) var eventCount = 0
 
@@ -68,7 +68,7 @@ struct WatchStream {
 
   private static let compactedMax = 4096
 
-  mutating func recordCompacted(_ id: Int64) {
+  mutating func recordCompactedWatch(_ id: Int64) {
     // Limit the memory used by a client that never cancels them.
     if compacted.count == Self.compactedMax { compacted.removeAll() }
     compacted.insert(id)
@@ -80,7 +80,7 @@ struct WatchStream {
 /// Synced watchers have received all events through `position`. A watcher on a congested stream
 /// becomes unsynced at its next event and reads the log once congestion ends, so a slow client
 /// costs only a queue entry and never slows writers.
-struct WatchHub {
+struct WatcherRegistry {
   /// The watchers by slot. Closed slots are reused, and fields are mutated in place.
   var watchers: [Watcher] = []
   private var free: [Int] = []
@@ -133,18 +133,18 @@ struct WatchHub {
     return slot
   }
 
-  mutating func remove(_ slot: Int) {
+  mutating func removeWatcher(_ slot: Int) {
     let watcher = watchers[slot]
     precondition(watcher.isOpen, "a watch is removed once")
-    if watcher.isSynced { unsync(slot) } else { dequeue(slot) }
-    setGrants([], of: slot)
+    if watcher.isSynced { removeFromSyncedWatchers(slot) } else { dequeueUnsyncedWatcher(slot) }
+    setGrantKeys([], of: slot)
     if watcher.wantsProgress { progressCount -= 1 }
     streams[watcher.stream]?.slots[watcher.id] = nil
     watchers[slot].isOpen = false
     free.append(slot)
   }
 
-  mutating func setGrants(_ keys: [Bytes], of slot: Int) {
+  mutating func setGrantKeys(_ keys: [Bytes], of slot: Int) {
     for key in watchers[slot].grants {
       grants[key]?.removeAll { $0 == slot }
       if grants[key]?.isEmpty == true { grants[key] = nil }
@@ -155,7 +155,7 @@ struct WatchHub {
 
   // MARK: Synced and unsynced watchers
 
-  mutating func sync(_ slot: Int) {
+  mutating func markSynced(_ slot: Int) {
     precondition(!watchers[slot].isSynced, "a watcher is synced once")
     watchers[slot].isSynced = true
     syncedCount += 1
@@ -168,8 +168,8 @@ struct WatchHub {
   }
 
   /// Syncs watchers that have caught up, and removes them from their streams' catch-up queues.
-  mutating func sync(unsynced slots: [Int]) {
-    for slot in slots { sync(slot) }
+  mutating func markSynced(unsynced slots: [Int]) {
+    for slot in slots { markSynced(slot) }
     for number in Set(slots.map { watchers[$0].stream }).sorted() {
       guard let unsynced = streams[number]?.unsynced else { continue }
       var remaining = Deque<Int>()
@@ -189,7 +189,7 @@ struct WatchHub {
     }
   }
 
-  private mutating func unsync(_ slot: Int) {
+  private mutating func removeFromSyncedWatchers(_ slot: Int) {
     watchers[slot].isSynced = false
     syncedCount -= 1
     let range = watchers[slot].range
@@ -204,19 +204,19 @@ struct WatchHub {
 
   /// Marks the watcher as unsynced, so that it reads the log from `revision`.
   mutating func markUnsynced(_ slot: Int, from revision: Int64) {
-    if watchers[slot].isSynced { unsync(slot) }
+    if watchers[slot].isSynced { removeFromSyncedWatchers(slot) }
     watchers[slot].nextRevision = revision
-    enqueue(slot)
+    enqueueUnsyncedWatcher(slot)
   }
 
-  mutating func enqueue(_ slot: Int) {
+  mutating func enqueueUnsyncedWatcher(_ slot: Int) {
     let stream = watchers[slot].stream
     streams[stream, default: WatchStream()].unsynced.append(slot)
-    enqueueStream(stream)
+    enqueueUnsyncedStream(stream)
   }
 
   /// Queues a stream that has unsynced watchers, unless it is congested.
-  mutating func enqueueStream(_ number: UInt64) {
+  mutating func enqueueUnsyncedStream(_ number: UInt64) {
     guard let stream = streams[number], !stream.isQueued, !stream.isCongested,
       !stream.unsynced.isEmpty
     else { return }
@@ -224,7 +224,7 @@ struct WatchHub {
     queue.append(number)
   }
 
-  private mutating func dequeue(_ slot: Int) {
+  private mutating func dequeueUnsyncedWatcher(_ slot: Int) {
     let number = watchers[slot].stream
     guard let stream = streams[number] else { return }
     var remaining = Deque<Int>()
@@ -235,7 +235,7 @@ struct WatchHub {
   }
 
   /// Appends the slots of the synced watchers that match a key.
-  func match(_ key: Bytes, into slots: inout [Int]) {
+  func collectMatchingWatchers(_ key: Bytes, into slots: inout [Int]) {
     if let exact = singleKeyWatchers[key] { slots += exact }
     ranges.collect(containing: key, into: &slots)
   }

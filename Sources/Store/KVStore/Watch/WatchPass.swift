@@ -2,7 +2,7 @@ import Base
 import Protobuf
 
 /// One batch of log records, and their encoded events for the watchers.
-struct WatchPass {
+struct WatchRecordBatch {
   var records: [LogRecord] = []
   /// The encoded events and their ranges. Each variant is encoded once.
   var encoded = ByteBuffer()
@@ -20,7 +20,7 @@ struct WatchPass {
     return records.count - 1
   }
 
-  mutating func link(_ record: Int, to slot: Int, of hub: inout WatchHub) {
+  mutating func assignRecord(_ record: Int, to slot: Int, of hub: inout WatcherRegistry) {
     links.append((record, -1))
     let link = links.count - 1
     let last = hub.watchers[slot].lastEvent
@@ -34,7 +34,7 @@ struct WatchPass {
   }
 
   /// Returns the range of a record's encoded event, encoding it on first use.
-  mutating func event(
+  mutating func encodedEventRange(
     _ position: Int, for watcher: borrowing Watcher, compacted: Int64, log: borrowing RevisionLog
   ) -> Range<Int> {
     let wantsPrevious = watcher.wantsPrevious
@@ -43,13 +43,13 @@ struct WatchPass {
     let record = records[position]
     let start = encoded.count
     if record.isTombstone { encoded.write([0x08, 0x01]) }
-    record.write(into: &encoded, field: 2)
+    record.writeKeyValue(into: &encoded, field: 2)
     // A compacted previous value is omitted, even if it has not been physically removed yet.
     if wantsPrevious, record.main > compacted {
       // As in etcd, it is the key at the revision before, even if one Txn changed the key twice.
       var previous = log.record(record.previous)
       while let same = previous, same.main == record.main { previous = log.record(same.previous) }
-      if let previous, !previous.isTombstone { previous.write(into: &encoded, field: 3) }
+      if let previous, !previous.isTombstone { previous.writeKeyValue(into: &encoded, field: 3) }
     }
     // Few watchers request the origin, so their events are not shared.
     if watcher.wantsOrigin {
@@ -70,7 +70,7 @@ extension Watcher {
 }
 
 /// The approximate work limit of one pump, in response bytes and scanned records.
-struct PumpBudget {
+struct WatchDeliveryBudget {
   var bytes: Int
   var records: Int
 

@@ -13,58 +13,58 @@ struct WatchResponseWriter {
     self.fragmentBytes = fragmentBytes
   }
 
-  func created(
+  func writeCreated(
     _ stream: UInt64, _ id: Int64, revision: Int64, into output: inout WatchOutput
   ) {
-    write(stream, id, revision, into: &output) { $0.write(varint: 1, field: 3) }
+    writeResponse(stream, id, revision, into: &output) { $0.write(varint: 1, field: 3) }
   }
 
   /// Writes the response for a rejected watch: both created and canceled, with ID -1.
-  func rejected(
+  func writeRejected(
     _ stream: UInt64, revision: Int64, reason: String, into output: inout WatchOutput
   ) {
-    write(stream, -1, revision, into: &output) { buffer in
+    writeResponse(stream, -1, revision, into: &output) { buffer in
       buffer.write(varint: 1, field: 3)
       buffer.write(varint: 1, field: 4)
       buffer.write(string: reason, field: 6)
     }
   }
 
-  func canceled(
+  func writeCanceled(
     _ stream: UInt64, _ id: Int64, revision: Int64, reason: String = "",
     into output: inout WatchOutput
   ) {
-    write(stream, id, revision, into: &output) { buffer in
+    writeResponse(stream, id, revision, into: &output) { buffer in
       buffer.write(varint: 1, field: 4)
       if !reason.isEmpty { buffer.write(string: reason, field: 6) }
     }
   }
 
   /// etcd sends revision 0 here; clients read compact_revision.
-  func compacted(
+  func writeCompacted(
     _ stream: UInt64, _ id: Int64, compactRevision: Int64, into output: inout WatchOutput
   ) {
-    write(stream, id, 0, into: &output) { buffer in
+    writeResponse(stream, id, 0, into: &output) { buffer in
       buffer.write(varint: 1, field: 4)
       buffer.write(varint: UInt64(bitPattern: compactRevision), field: 5)
     }
   }
 
-  func progress(
+  func writeProgress(
     _ stream: UInt64, _ id: Int64, revision: Int64, into output: inout WatchOutput
   ) {
-    write(stream, id, revision, into: &output) { _ in }
+    writeResponse(stream, id, revision, into: &output) { _ in }
   }
 
   /// Writes events (ranges of `encoded`) in one response, or in fragments if allowed.
-  func events(
+  func writeEvents(
     _ watcher: Watcher, _ events: [Range<Int>], of encoded: ByteBuffer, revision: Int64,
     into output: inout WatchOutput
   ) {
     output.eventCount += events.count
     var first = 0
-    let head = headBytes(watcher.id, revision)
-    let totalBytes = events.reduce(head) { $0 + fieldBytes($1) }
+    let head = responseLengthWithoutEvents(watcher.id, revision)
+    let totalBytes = events.reduce(head) { $0 + encodedFieldLength($1) }
     // etcd's rule (`sendFragments`): each fragment has at least one event and otherwise stays below
     // the limit.
     let isSplit = watcher.mayFragment && totalBytes >= fragmentBytes
@@ -72,12 +72,12 @@ struct WatchResponseWriter {
       var end = first
       var bytes = head + Self.fragmentFieldBytes
       while end < events.count {
-        let length = fieldBytes(events[end])
+        let length = encodedFieldLength(events[end])
         if isSplit && end > first && bytes + length >= fragmentBytes { break }
         bytes += length
         end += 1
       }
-      write(watcher.stream, watcher.id, revision, into: &output) { buffer in
+      writeResponse(watcher.stream, watcher.id, revision, into: &output) { buffer in
         if end < events.count { buffer.write(varint: 1, field: 7) }
         buffer.reserve(bytes)
         for event in events[first..<end] {
@@ -92,12 +92,12 @@ struct WatchResponseWriter {
 
   private static let fragmentFieldBytes = 2
 
-  private func fieldBytes(_ event: Range<Int>) -> Int {
+  private func encodedFieldLength(_ event: Range<Int>) -> Int {
     1 + varintLength(UInt64(event.count)) + event.count
   }
 
   /// Returns the size of a response without its events: the header and the watch ID.
-  private func headBytes(_ id: Int64, _ revision: Int64) -> Int {
+  private func responseLengthWithoutEvents(_ id: Int64, _ revision: Int64) -> Int {
     var header = self.header
     header.revision = revision
     let length = header.encodedLength
@@ -105,7 +105,7 @@ struct WatchResponseWriter {
     return 1 + varintLength(UInt64(length)) + length + idBytes
   }
 
-  private func write(
+  private func writeResponse(
     _ stream: UInt64, _ id: Int64, _ revision: Int64, into output: inout WatchOutput,
     _ body: (inout ByteBuffer) -> Void
   ) {
@@ -115,6 +115,6 @@ struct WatchResponseWriter {
     output.buffer.write(message: header, field: 1)
     if id != 0 { output.buffer.write(varint: UInt64(bitPattern: id), field: 2) }
     body(&output.buffer)
-    output.items.append(WatchOutput.Item(stream: stream, bytes: start..<output.buffer.count))
+    output.items.append(WatchOutput.EncodedResponse(stream: stream, bytes: start..<output.buffer.count))
   }
 }

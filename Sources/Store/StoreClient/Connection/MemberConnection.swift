@@ -22,7 +22,7 @@ package protocol MemberConnection: AnyObject {
 
   /// Opens a bidirectional stream and sends its first message. The stream lasts until one side ends
   /// it.
-  func open(
+  func openStream(
     _ method: MethodPath, _ firstMessage: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream

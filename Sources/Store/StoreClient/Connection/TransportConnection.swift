@@ -85,7 +85,7 @@ private final class TransportConnection: MemberConnection {
     let metadata = Self.metadata(token: token, requiresLeader: method == .leaseKeepAlive)
     logger.debug("request", ["endpoint": endpoint, "method": method.rawValue])
     let finish = { [endpoint, logger] (result: Result<Bytes, GRPCCallError>) in
-      guard stream.end() else { return }
+      guard stream.markEnded() else { return }
       let result = result.mapError { CallFailure($0, endpoint: endpoint) }
       switch result {
       case .success(let response): logger.debug("response", ["bytes": response.count])
@@ -95,12 +95,12 @@ private final class TransportConnection: MemberConnection {
     }
     let path = Bytes(method.rawValue)
     guard method == .rangeStream else {
-      stream.call = client.value.unary(
+      stream.call = client.value.startUnaryCall(
         path, request, metadata: metadata, timeout: timeout, completion: finish)
       return stream
     }
     var messages: [Bytes] = []
-    stream.call = client.value.start(path, metadata: metadata, timeout: timeout) { event in
+    stream.call = client.value.startCall(path, metadata: metadata, timeout: timeout) { event in
       switch event {
       case .opened, .writable: break
       case .message(let message): messages.append(message)
@@ -119,7 +119,7 @@ private final class TransportConnection: MemberConnection {
     return metadata
   }
 
-  func open(
+  func openStream(
     _ method: MethodPath, _ firstMessage: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
@@ -127,7 +127,7 @@ private final class TransportConnection: MemberConnection {
     // A backup must also work when the cluster has no leader.
     let metadata = Self.metadata(token: token, requiresLeader: method != .snapshot)
     logger.debug("stream", ["endpoint": endpoint, "method": method.rawValue])
-    stream.call = client.value.start(
+    stream.call = client.value.startCall(
       Bytes(method.rawValue), metadata: metadata, timeout: nil
     ) { [endpoint, logger] event in
       switch event {
@@ -135,7 +135,7 @@ private final class TransportConnection: MemberConnection {
       case .message(let message): if !stream.isEnded { handler(.message(message)) }
       case .ended(let error):
         logger.debug("stream closed", ["error": error.map { "\($0)" } ?? "none"])
-        if stream.end() { handler(.ended(error.map { CallFailure($0, endpoint: endpoint) })) }
+        if stream.markEnded() { handler(.ended(error.map { CallFailure($0, endpoint: endpoint) })) }
       }
     }
     stream.send(firstMessage)
@@ -154,7 +154,7 @@ private final class TransportStream: MemberStream {
   var isEnded: Bool { connection == nil }
 
   /// Marks the stream as ended. Returns false if it had already ended.
-  func end() -> Bool {
+  func markEnded() -> Bool {
     guard !isEnded else { return false }
     (connection, call) = (nil, nil)
     return true
@@ -166,7 +166,7 @@ private final class TransportStream: MemberStream {
 
   func cancel() {
     let call = call
-    if end() { call?.cancel() }
+    if markEnded() { call?.cancel() }
   }
 }
 
@@ -174,19 +174,19 @@ private final class TransportStream: MemberStream {
 
 extension CallFailure {
   init(_ error: GRPCCallError, endpoint: String) {
-    func failure(_ reason: String) -> ConnectionFailure {
+    func connectionFailure(_ reason: String) -> ConnectionFailure {
       ConnectionFailure(endpoint: endpoint, reason: reason)
     }
     switch error {
     case .status(let status):
       self = .status(EtcdStatus(code: status.code, text: status.message))
-    case .unreachable(let reason): self = .notSent(failure(reason.text))
-    case .notProcessed: self = .notSent(failure("the member is closing the connection"))
-    case .lost(let loss): self = .lost(failure(loss.text))
+    case .unreachable(let reason): self = .notSent(connectionFailure(reason.text))
+    case .notProcessed: self = .notSent(connectionFailure("the member is closing the connection"))
+    case .lost(let loss): self = .lost(connectionFailure(loss.text))
     case .deadlineExceeded(wasSent: true): self = .deadline
     case .deadlineExceeded(wasSent: false): self = .notConnected(to: endpoint)
     // A caller that cancels gets no callback, so this means that the connection was closed.
-    case .cancelled: self = .lost(failure("the connection was canceled"))
+    case .cancelled: self = .lost(connectionFailure("the connection was canceled"))
     }
   }
 
@@ -219,7 +219,7 @@ extension DialError {
   }
 }
 
-extension ChannelLoss {
+extension CallInterruptionReason {
   fileprivate var text: String {
     switch self {
     case .closed(let reason): reason.text

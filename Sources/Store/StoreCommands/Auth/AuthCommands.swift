@@ -11,13 +11,13 @@ extension StoreCommand {
     "auth", "enable", summary: "Enable authentication. The user root must exist."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth enable command does not accept any arguments")
-    try await session.call { (client) async throws(StoreError) in
+    try await session.withClient { (client) async throws(StoreError) in
       do throws(StoreError) {
-        _ = try await client.auth(AuthEnableRequest())
+        _ = try await client.sendAuthRequest(AuthEnableRequest())
       } catch .status(.rootRoleMissing) {
         try await client.addRoleIfMissing("root")
-        _ = try await client.auth(AuthUserGrantRoleRequest(user: "root", role: "root"))
-        _ = try await client.auth(AuthEnableRequest())
+        _ = try await client.sendAuthRequest(AuthUserGrantRoleRequest(user: "root", role: "root"))
+        _ = try await client.sendAuthRequest(AuthEnableRequest())
       }
     }
     session.console.write("Authentication Enabled\n")
@@ -27,8 +27,8 @@ extension StoreCommand {
     "auth", "disable", summary: "Disable authentication."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth disable command does not accept any arguments")
-    _ = try await session.call { (client) async throws(StoreError) in
-      try await client.auth(AuthDisableRequest())
+    _ = try await session.withClient { (client) async throws(StoreError) in
+      try await client.sendAuthRequest(AuthDisableRequest())
     }
     session.console.write("Authentication Disabled\n")
   }
@@ -38,7 +38,7 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth status command does not accept any arguments")
     let response = try await session.send(AuthStatusRequest())
-    var output = ResponseOutput(
+    var output = FormattedResponse(
       response, response.header,
       "Authentication Status: \(response.enabled)\nAuthRevision: \(response.authRevision)")
     output.json.add("enabled", ifTrue: response.enabled)
@@ -55,15 +55,15 @@ extension CommandSession {
   func send<Request: AuthRequest>(
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {
-    try checkFormat()
-    return try await call { (client) async throws(StoreError) in try await client.auth(request) }
+    try rejectTableFormat()
+    return try await withClient { (client) async throws(StoreError) in try await client.sendAuthRequest(request) }
   }
 }
 
 extension StoreClient {
   func addRoleIfMissing(_ name: String) async throws(StoreError) {
     do throws(StoreError) {
-      _ = try await auth(AuthRoleAddRequest(name: name))
+      _ = try await sendAuthRequest(AuthRoleAddRequest(name: name))
     } catch .status(.roleExists) {
       return
     }

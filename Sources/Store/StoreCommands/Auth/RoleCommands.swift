@@ -14,7 +14,7 @@ extension StoreCommand {
     try values.requireOperands(1, "role add command requires role name as its argument")
     let name = values.operands[0]
     let response = try await session.send(AuthRoleAddRequest(name: name))
-    try session.show(ResponseOutput(response, response.header, "Role \(name) created"))
+    try session.show(FormattedResponse(response, response.header, "Role \(name) created"))
   }
 
   private static let roleDelete = StoreCommand(
@@ -23,7 +23,7 @@ extension StoreCommand {
     try values.requireOperands(1, "role delete command requires role name as its argument")
     let name = values.operands[0]
     let response = try await session.send(AuthRoleDeleteRequest(role: name))
-    try session.show(ResponseOutput(response, response.header, "Role \(name) deleted"))
+    try session.show(FormattedResponse(response, response.header, "Role \(name) deleted"))
   }
 
   private static let roleGet = StoreCommand(
@@ -38,14 +38,14 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "role list command requires no arguments")
     let response = try await session.send(AuthRoleListRequest())
-    var output = ResponseOutput(response, response.header, response.roles.joined(separator: "\n"))
+    var output = FormattedResponse(response, response.header, response.roles.joined(separator: "\n"))
     output.add("Roles", names: response.roles)
     try session.show(output)
   }
 
   private static let roleGrantPermission = StoreCommand(
     "role", "grant-permission", operands: "ROLE read|write|readwrite KEY [END]",
-    summary: "Grant a role access to a key or a range of keys.", flags: declareRange
+    summary: "Grant a role access to a key or a range of keys.", flags: declareRangeFlags
   ) { (values, session) async throws(CommandFailure) in
     guard values.operands.count >= 3 else {
       throw CommandFailure(
@@ -59,16 +59,16 @@ extension StoreCommand {
         .badArguments, "invalid permission type: \(kindName)",
         hint: "The types are read, write and readwrite.")
     }
-    let (key, end) = try range(values.operands.dropFirst(2), values)
+    let (key, end) = try parseKeyRange(values.operands.dropFirst(2), values)
     let response = try await session.send(
       AuthRoleGrantPermissionRequest(
         name: name, perm: AuthPermission(permType: kind, key: key, rangeEnd: end)))
-    try session.show(ResponseOutput(response, response.header, "Role \(name) updated"))
+    try session.show(FormattedResponse(response, response.header, "Role \(name) updated"))
   }
 
   private static let roleRevokePermission = StoreCommand(
     "role", "revoke-permission", operands: "ROLE KEY [END]",
-    summary: "Revoke a role's access to a key or a range of keys.", flags: declareRange
+    summary: "Revoke a role's access to a key or a range of keys.", flags: declareRangeFlags
   ) { (values, session) async throws(CommandFailure) in
     guard values.operands.count >= 2 else {
       throw CommandFailure(
@@ -76,26 +76,26 @@ extension StoreCommand {
         "role revoke-permission command requires role name and key [endkey] as its argument")
     }
     let (name, first) = (values.operands[0], values.operands[1])
-    let (key, end) = try range(values.operands.dropFirst(), values)
+    let (key, end) = try parseKeyRange(values.operands.dropFirst(), values)
     let response = try await session.send(
       AuthRoleRevokePermissionRequest(role: name, key: key, rangeEnd: end))
     let keys = end.isEmpty ? "key \(first)" : "range \(intervalText(from: first, to: end))"
     try session.show(
-      ResponseOutput(
+      FormattedResponse(
         response, response.header, "Permission of \(keys) is revoked from role \(name)"))
   }
 
-  @Sendable private static func declareRange(_ flags: inout FlagSet) {
+  @Sendable private static func declareRangeFlags(_ flags: inout FlagSet) {
     flags.declare("prefix", .boolean, help: "apply to all keys that start with the given key")
     flags.declare(
       "from-key", .boolean, help: "apply to all keys greater than or equal to the given key")
   }
 
   /// Returns the range of `KEY [END]`, `--prefix` and `--from-key`.
-  private static func range(
+  private static func parseKeyRange(
     _ operands: ArraySlice<String>, _ values: FlagValues
   ) throws(CommandFailure) -> (key: Bytes, end: Bytes) {
-    let keys = operands.map(ArgumentText.bytes)
+    let keys = operands.map(ArgumentEncoding.decode)
     // The store has no empty key, so etcd uses the byte 0 for the start of the key space.
     let key = keys[0].isEmpty ? KeyRanges.unbounded : keys[0]
     let given = ["prefix", "from-key"].filter(values.boolean)
@@ -119,13 +119,13 @@ extension CommandSession {
       if name == "root", response.perm.isEmpty { lines.append("\t[, <open ended>") }
       lines += response.perm.filter { [kind, .readwrite].contains($0.permType) }.map(\.line)
     }
-    var output = ResponseOutput(response, response.header, lines.joined(separator: "\n"))
+    var output = FormattedResponse(response, response.header, lines.joined(separator: "\n"))
     output.json.add("perm", nonempty: response.perm.map(\.goJSON))
     for permission in response.perm {
       // etcdctl prints two spaces before the type.
       output.fields += [
-        ("PermType", " " + permission.permType.goText), ("Key", GoText.quoted(permission.key)),
-        ("RangeEnd", GoText.quoted(permission.rangeEnd)),
+        ("PermType", " " + permission.permType.goText), ("Key", GoStringFormatting.quoted(permission.key)),
+        ("RangeEnd", GoStringFormatting.quoted(permission.rangeEnd)),
       ]
     }
     try show(output)
@@ -133,19 +133,19 @@ extension CommandSession {
 }
 
 private func intervalText(from key: String, to end: Bytes) -> String {
-  "[\(key), " + (end == KeyRanges.unbounded ? "<open ended>" : ArgumentText.text(end) + ")")
+  "[\(key), " + (end == KeyRanges.unbounded ? "<open ended>" : ArgumentEncoding.encode(end) + ")")
 }
 
 extension AuthPermission {
   fileprivate var line: String {
-    let first = ArgumentText.text(key)
+    let first = ArgumentEncoding.encode(key)
     if rangeEnd.isEmpty { return "\t" + first }
     let isPrefix = !key.isEmpty && KeyRanges.end(ofPrefix: key) == rangeEnd
     return "\t" + intervalText(from: first, to: rangeEnd) + (isPrefix ? " (prefix \(first))" : "")
   }
 
   fileprivate var goJSON: JSONValue {
-    var object = GoObject()
+    var object = GoJSONObjectBuilder()
     object.add("permType", nonzero: Int64(permType.rawValue))
     object.add("key", nonempty: key)
     object.add("range_end", nonempty: rangeEnd)

@@ -10,7 +10,7 @@ extension StoreCommand {
   private static let userAdd = StoreCommand(
     "user", "add", operands: "NAME[:PASSWORD]", summary: "Add a user.",
     flags: { flags in
-      declareInteractive(&flags)
+      declareInteractiveFlag(&flags)
       flags.declare("new-user-password", .text, help: "password of the new user")
       flags.declare(
         "no-password", .boolean,
@@ -28,10 +28,10 @@ extension StoreCommand {
       if name.isEmpty { throw CommandFailure(.badArguments, "empty user name is not allowed") }
       (request.name, request.password) = (String(name), String(password))
     } else {
-      request.password = try newPassword(of: request.name, values, session.console)
+      request.password = try readNewPassword(of: request.name, values, session.console)
     }
     let response = try await session.send(request)
-    try session.show(ResponseOutput(response, response.header, "User \(request.name) created"))
+    try session.show(FormattedResponse(response, response.header, "User \(request.name) created"))
   }
 
   private static let userDelete = StoreCommand(
@@ -40,7 +40,7 @@ extension StoreCommand {
     try values.requireOperands(1, "user delete command requires user name as its argument")
     let name = values.operands[0]
     let response = try await session.send(AuthUserDeleteRequest(name: name))
-    try session.show(ResponseOutput(response, response.header, "User \(name) deleted"))
+    try session.show(FormattedResponse(response, response.header, "User \(name) deleted"))
   }
 
   private static let userGet = StoreCommand(
@@ -52,7 +52,7 @@ extension StoreCommand {
     let response = try await session.send(AuthUserGetRequest(name: name))
     guard values.boolean("detail") else {
       let roles = (["Roles:"] + response.roles).joined(separator: " ")
-      var output = ResponseOutput(response, response.header, "User: \(name)\n\(roles)")
+      var output = FormattedResponse(response, response.header, "User: \(name)\n\(roles)")
       output.add("Roles", names: response.roles)
       return try session.show(output)
     }
@@ -68,21 +68,21 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "user list command requires no arguments")
     let response = try await session.send(AuthUserListRequest())
-    var output = ResponseOutput(response, response.header, response.users.joined(separator: "\n"))
+    var output = FormattedResponse(response, response.header, response.users.joined(separator: "\n"))
     output.add("Users", names: response.users)
     try session.show(output)
   }
 
   private static let userPassword = StoreCommand(
     "user", "passwd", operands: "NAME", summary: "Change the password of a user.",
-    flags: declareInteractive
+    flags: declareInteractiveFlag
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(1, "user passwd command requires user name as its argument")
     let name = values.operands[0]
-    let password = try newPassword(of: name, values, session.console)
+    let password = try readNewPassword(of: name, values, session.console)
     let response = try await session.send(
       AuthUserChangePasswordRequest(name: name, password: password))
-    try session.show(ResponseOutput(response, response.header, "Password updated"))
+    try session.show(FormattedResponse(response, response.header, "Password updated"))
   }
 
   private static let userGrantRole = StoreCommand(
@@ -93,7 +93,7 @@ extension StoreCommand {
     let (user, role) = (values.operands[0], values.operands[1])
     let response = try await session.send(AuthUserGrantRoleRequest(user: user, role: role))
     try session.show(
-      ResponseOutput(response, response.header, "Role \(role) is granted to user \(user)"))
+      FormattedResponse(response, response.header, "Role \(role) is granted to user \(user)"))
   }
 
   private static let userRevokeRole = StoreCommand(
@@ -104,16 +104,16 @@ extension StoreCommand {
     let (user, role) = (values.operands[0], values.operands[1])
     let response = try await session.send(AuthUserRevokeRoleRequest(name: user, role: role))
     try session.show(
-      ResponseOutput(response, response.header, "Role \(role) is revoked from user \(user)"))
+      FormattedResponse(response, response.header, "Role \(role) is revoked from user \(user)"))
   }
 
-  @Sendable private static func declareInteractive(_ flags: inout FlagSet) {
+  @Sendable private static func declareInteractiveFlag(_ flags: inout FlagSet) {
     flags.declare(
       "interactive", .boolean, default: "true",
       help: "prompt for the password twice; if false, read one line from standard input")
   }
 
-  private static func newPassword(
+  private static func readNewPassword(
     of name: String, _ values: FlagValues, _ console: CommandConsole
   ) throws(CommandFailure) -> String {
     let password = try console.readPassword("Password of \(name): ")

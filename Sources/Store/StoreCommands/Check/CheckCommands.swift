@@ -18,20 +18,20 @@ extension StoreCommand {
   private static let checkPerformance = StoreCommand(
     "check", "perf", summary: "Check the write throughput and latency of the cluster.",
     flags: { flags in
-      declareCheck(&flags, prefix: "/etcdctl-check-perf/")
+      declareCheckFlags(&flags, prefix: "/etcdctl-check-perf/")
       flags.declare("duration", .duration, default: "60s", help: "duration of the write test")
     }
   ) { (values, session) async throws(CommandFailure) in
-    let (size, duration) = (try loadIndex(values), values.duration("duration"))
+    let (size, duration) = (try selectedLoadIndex(values), values.duration("duration"))
     guard (.seconds(1) ... .seconds(86_400)).contains(duration) else {
       throw CommandFailure(.badArguments, "--duration must be between 1s and 24h")
     }
     let rate = [150.0, 1_000, 8_000, 15_000][size]
-    let load = WriteLoad(
-      prefix: try prefix(values), clientCount: clientCounts[size],
+    let load = WriteLoadGenerator(
+      prefix: try keyPrefix(values), clientCount: clientCounts[size],
       putCount: Int(rate * (duration / .seconds(1))), keyBytes: 256, valueBytes: 1_024,
       duration: duration)
-    let result = try await session.measure(load, values) { clients in await load.run(on: clients) }
+    let result = try await session.withLoadClients(load, values) { clients in await load.run(on: clients) }
     let (lines, hasPassed) = result.report(expectedRate: rate)
     session.console.write(Bytes(lines.map { $0 + "\n" }.joined()))
     if !hasPassed { throw CommandFailure(.error, "") }
@@ -40,31 +40,31 @@ extension StoreCommand {
   private static let checkDataScale = StoreCommand(
     "check", "datascale",
     summary: "Write test keys and report how much memory the store uses for them.",
-    flags: { declareCheck(&$0, prefix: "/etcdctl-check-datascale/") }
+    flags: { declareCheckFlags(&$0, prefix: "/etcdctl-check-datascale/") }
   ) { (values, session) async throws(CommandFailure) in
-    let size = try loadIndex(values)
-    let load = WriteLoad(
-      prefix: try prefix(values), clientCount: clientCounts[size],
+    let size = try selectedLoadIndex(values)
+    let load = WriteLoadGenerator(
+      prefix: try keyPrefix(values), clientCount: clientCounts[size],
       putCount: [10_000, 100_000, 1_000_000, 3_000_000][size], keyBytes: 512, valueBytes: 512)
-    let (result, bytes) = try await session.measure(load, values) {
+    let (result, bytes) = try await session.withLoadClients(load, values) {
       (clients) async throws(CommandFailure) in
-      let before = try await session.residentBytes()
+      let before = try await session.residentMemoryBytes()
       session.console.write(
         Bytes(
           "Start data scale check for work load [\(load.putCount) key-value pairs, 1024 bytes per "
             + "key-value, \(load.clientCount) concurrent clients].\n"))
       let result = await load.run(on: clients)
-      return (result, try await session.residentBytes() - before)
+      return (result, try await session.residentMemoryBytes() - before)
     }
     guard result.errors.isEmpty else {
       session.console.write(Bytes(result.errorLines.map { $0 + "\n" }.joined()))
       throw CommandFailure(.error, "")
     }
-    let megabytes = decimal(bytes / Double(1 << 20), digits: 2)
+    let megabytes = formatDecimal(bytes / Double(1 << 20), digits: 2)
     session.console.write(Bytes("PASS: Approximate system memory used : \(megabytes) MB.\n"))
   }
 
-  private static func declareCheck(_ flags: inout FlagSet, prefix: String) {
+  private static func declareCheckFlags(_ flags: inout FlagSet, prefix: String) {
     flags.declare(
       "load", .text, default: "s",
       help: "size of the test load: s (50 concurrent clients), m (200), l (500) or xl (1000)")
@@ -75,23 +75,23 @@ extension StoreCommand {
     flags.declare("auto-defrag", .boolean, help: "defragment each endpoint after the test")
   }
 
-  private static func loadIndex(_ values: FlagValues) throws(CommandFailure) -> Int {
+  private static func selectedLoadIndex(_ values: FlagValues) throws(CommandFailure) -> Int {
     guard let index = loads.firstIndex(where: { $0.contains(values.text("load")) }) else {
       throw CommandFailure(.badFeature, "unknown load option \(values.text("load"))")
     }
     return index
   }
 
-  private static func prefix(_ values: FlagValues) throws(CommandFailure) -> Bytes {
+  private static func keyPrefix(_ values: FlagValues) throws(CommandFailure) -> Bytes {
     guard let prefix = values.givenText("prefix") else {
       throw CommandFailure(
         .badArguments, "--prefix must not be empty, because the check deletes all keys under it")
     }
-    return ArgumentText.bytes(prefix)
+    return ArgumentEncoding.decode(prefix)
   }
 }
 
-extension WriteLoad.Statistics {
+extension WriteLoadGenerator.Statistics {
   fileprivate var errorLines: [String] {
     guard !errors.isEmpty else { return [] }
     return ["FAIL: too many errors"] + errors.map { "FAIL: ERROR(\($0)) -> \($1)" }.sorted()
@@ -101,8 +101,8 @@ extension WriteLoad.Statistics {
   func report(expectedRate: Double) -> (lines: [String], hasPassed: Bool) {
     let rate = Double(count) / elapsedSeconds
     let throughput = "\(Int(rate.rounded())) writes/s"
-    let slowest = decimal(slowestSeconds, digits: 6) + "s"
-    let deviation = decimal(standardDeviationSeconds, digits: 6) + "s"
+    let slowest = formatDecimal(slowestSeconds, digits: 6) + "s"
+    let deviation = formatDecimal(standardDeviationSeconds, digits: 6) + "s"
     let lines =
       errorLines + [
         rate > 0.9 * expectedRate
@@ -118,7 +118,7 @@ extension WriteLoad.Statistics {
 }
 
 /// Formats a number of less than 10^12 with a fixed number of digits after the point.
-private func decimal(_ number: Double, digits: Int) -> String {
+private func formatDecimal(_ number: Double, digits: Int) -> String {
   let scale = (0..<digits).reduce(1) { scale, _ in scale * 10 }
   let scaled = Int((abs(number) * Double(scale)).rounded())
   return "\(number < 0 ? "-" : "")\(scaled / scale).\(String(scale + scaled % scale).dropFirst())"
@@ -126,13 +126,13 @@ private func decimal(_ number: Double, digits: Int) -> String {
 
 extension CommandSession {
   /// Runs `body` with connected clients, and then deletes the keys, also after a failure or signal.
-  fileprivate func measure<Value: Sendable>(
-    _ load: WriteLoad, _ values: FlagValues,
+  fileprivate func withLoadClients<Value: Sendable>(
+    _ load: WriteLoadGenerator, _ values: FlagValues,
     _ body: @escaping @Sendable ([StoreClient]) async throws(CommandFailure) -> Value
   ) async throws(CommandFailure) -> Value {
-    let result = try await untilStopSignal {
+    let result = try await runUntilStopSignal {
       () async throws(CommandFailure) -> Result<Value, CommandFailure> in
-      let clients = try await load.connect(self)
+      let clients = try await load.connectClients(self)
       do throws(CommandFailure) {
         let value = try await body(clients)
         return Task.isCancelled ? .failure(CommandFailure(.cancelled)) : .success(value)
@@ -143,7 +143,7 @@ extension CommandSession {
     var slowConfiguration = configuration
     slowConfiguration.options.requestTimeout = max(
       slowConfiguration.options.requestTimeout, .seconds(30))
-    let store = ImportPeer("cleanup", try client(slowConfiguration))
+    let store = ImportStoreClient("cleanup", try makeClient(slowConfiguration))
     let deleted = try await store.call { (client) async throws(StoreError) in
       try await client.deleteRange(DeleteRangeRequest(prefix: load.prefix))
     }
@@ -156,19 +156,19 @@ extension CommandSession {
       console.write(Bytes("Compacted with revision \(revision)\n"))
     }
     for endpoint in configuration.endpoints where values.boolean("auto-defrag") {
-      console.write(Bytes("Defragmenting \(GoText.quoted(endpoint))\n"))
+      console.write(Bytes("Defragmenting \(GoStringFormatting.quoted(endpoint))\n"))
       slowConfiguration.endpoints = [endpoint]
-      _ = try await ImportPeer(endpoint, try client(slowConfiguration)).call {
+      _ = try await ImportStoreClient(endpoint, try makeClient(slowConfiguration)).call {
         (client) async throws(StoreError) in
         try await client.defragment()
       }
-      console.write(Bytes("Defragmented \(GoText.quoted(endpoint))\n"))
+      console.write(Bytes("Defragmented \(GoStringFormatting.quoted(endpoint))\n"))
     }
     return value
   }
 
   /// Returns the resident memory of the first endpoint, from its metrics.
-  fileprivate func residentBytes() async throws(CommandFailure) -> Double {
+  fileprivate func residentMemoryBytes() async throws(CommandFailure) -> Double {
     let (endpoint, metric) = (configuration.endpoints[0], "process_resident_memory_bytes")
     let metrics: String
     do {

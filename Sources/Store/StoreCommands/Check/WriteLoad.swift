@@ -4,7 +4,7 @@ import Linux
 import StoreClient
 
 /// The puts of `check perf` and `check datascale`.
-struct WriteLoad: Sendable {
+struct WriteLoadGenerator: Sendable {
   let prefix: Bytes
   let clientCount: Int
   let putCount: Int
@@ -31,7 +31,7 @@ struct WriteLoad: Sendable {
       return max(0, sumOfSquares / Double(count) - mean * mean).squareRoot()
     }
 
-    mutating func add(seconds: Double) {
+    mutating func recordLatency(seconds: Double) {
       count += 1
       slowestSeconds = max(slowestSeconds, seconds)
       sum += seconds
@@ -49,20 +49,20 @@ struct WriteLoad: Sendable {
 
   /// Connects and authenticates the clients, so that neither counts as latency. Fails if the prefix
   /// has keys, because the test deletes all keys under it.
-  func connect(_ session: CommandSession) async throws(CommandFailure) -> [StoreClient] {
+  func connectClients(_ session: CommandSession) async throws(CommandFailure) -> [StoreClient] {
     // If the limit cannot be raised, the connection attempts report the error.
     try? Machine.raiseOpenFilesLimit()
     var request = RangeRequest(prefix: prefix)
     (request.limit, request.keysOnly) = (1, true)
     var clients: [StoreClient] = []
     while clients.count < clientCount {
-      let response = try await session.call { (client) async throws(StoreError) in
+      let response = try await session.withClient { (client) async throws(StoreError) in
         clients.append(client)
         return try await client.range(request)
       }
       guard response.kvs.isEmpty else {
         throw CommandFailure(
-          .invalidInput, "the test prefix \(GoText.quoted(prefix)) already contains keys",
+          .invalidInput, "the test prefix \(GoStringFormatting.quoted(prefix)) already contains keys",
           hint: "Choose another --prefix, or delete them with 'keelson store del --prefix'.")
       }
     }
@@ -74,7 +74,7 @@ struct WriteLoad: Sendable {
     let start = ContinuousClock.now
     return await withTaskGroup(of: Statistics.self) { group in
       for (index, client) in clients.enumerated() {
-        group.addTask { await send(from: index, on: client, start: start) }
+        group.addTask { await sendPuts(from: index, on: client, start: start) }
       }
       var total = Statistics()
       for await statistics in group { total.merge(statistics) }
@@ -83,7 +83,7 @@ struct WriteLoad: Sendable {
     }
   }
 
-  private func send(
+  private func sendPuts(
     from first: Int, on client: StoreClient, start: ContinuousClock.Instant
   ) async -> Statistics {
     let value = Bytes([UInt8](repeating: 0, count: valueBytes))
@@ -95,13 +95,13 @@ struct WriteLoad: Sendable {
         if ContinuousClock.now > start + duration { break }
       }
       if Task.isCancelled { break }
-      let name = Bytes(GoText.hex16(Int64(Machine.randomWord() >> 1)))
+      let name = Bytes(GoStringFormatting.paddedHex(Int64(Machine.randomUInt64() >> 1)))
       let request = PutRequest(key: Bytes(joining: [prefix, name, padding]), value: value)
       let sent = ContinuousClock.now
       // A put that was cancelled in flight could be applied after the keys are deleted.
       let put = Task { try await client.put(request) }
       switch await put.result {
-      case .success: statistics.add(seconds: (ContinuousClock.now - sent) / .seconds(1))
+      case .success: statistics.recordLatency(seconds: (ContinuousClock.now - sent) / .seconds(1))
       case .failure(let error): statistics.errors["\(error)", default: 0] += 1
       }
     }

@@ -43,8 +43,8 @@ extension ClientConfiguration {
     _ values: FlagValues, _ console: CommandConsole
   ) throws(CommandFailure) {
     options.logsRequests = values.boolean("debug")
-    options.requestBytesMax = try Self.limit("max-request-bytes", values)
-    options.responseBytesMax = try Self.limit("max-recv-bytes", values)
+    options.requestBytesMax = try Self.parseByteLimit("max-request-bytes", values)
+    options.responseBytesMax = try Self.parseByteLimit("max-recv-bytes", values)
     if !values.boolean("insecure-transport") { try requireTLS(flag: "insecure-transport") }
     if let token = values.givenText("auth-jwt-token") {
       guard values.givenText("user") == nil else {
@@ -55,12 +55,12 @@ extension ClientConfiguration {
       }
       credentials.token = token
     }
-    try setUser(values, prefix: "", prompt: "Password: ", console)
+    try applyUserFlags(values, prefix: "", prompt: "Password: ", console)
   }
 
   /// Returns the configuration of a second store from `--PREFIXcacert`, `--PREFIXcert`,
   /// `--PREFIXkey` and the user flags. It shares only the timeouts and limits with this one.
-  func secondStore(
+  func secondStoreConfiguration(
     at endpoints: String, _ values: FlagValues, prefix: String, prompt: String,
     _ console: CommandConsole
   ) throws(CommandFailure) -> ClientConfiguration {
@@ -72,7 +72,7 @@ extension ClientConfiguration {
     guard (other.credentials.certificate == nil) == (other.credentials.key == nil) else {
       throw CommandFailure(.badArguments, "--\(prefix)cert and --\(prefix)key must be set together")
     }
-    try other.setUser(values, prefix: prefix, prompt: prompt, console)
+    try other.applyUserFlags(values, prefix: prefix, prompt: prompt, console)
     return other
   }
 
@@ -89,7 +89,7 @@ extension ClientConfiguration {
     }
   }
 
-  private mutating func setUser(
+  private mutating func applyUserFlags(
     _ values: FlagValues, prefix: String, prompt: String, _ console: CommandConsole
   ) throws(CommandFailure) {
     guard let user = values.givenText(prefix + "user") else {
@@ -105,7 +105,7 @@ extension ClientConfiguration {
     }
   }
 
-  private static func limit(_ flag: String, _ values: FlagValues) throws(CommandFailure) -> Int? {
+  private static func parseByteLimit(_ flag: String, _ values: FlagValues) throws(CommandFailure) -> Int? {
     let bytes = values.integer(flag)
     guard bytes >= 0 else { throw CommandFailure(.badArguments, "--\(flag) must not be negative") }
     return bytes == 0 ? nil : Int(min(bytes, Int64(Int32.max)))

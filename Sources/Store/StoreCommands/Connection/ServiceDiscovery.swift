@@ -27,13 +27,13 @@ struct ServiceDiscovery {
     isInsecureAllowed = values.boolean("insecure-discovery")
   }
 
-  func endpoints(_ console: CommandConsole) throws(CommandFailure) -> [String] {
+  func discoverEndpoints(_ console: CommandConsole) throws(CommandFailure) -> [String] {
     let resolver = ResolverConfiguration(
       parsing: try console.readFile("/etc/resolv.conf")?.text ?? "")
     let servers = resolver.servers.compactMap { SocketHost($0) }
     var endpoints: [String] = []
     for (scheme, name) in services {
-      for (target, port) in try Self.lookUp(name, at: servers.isEmpty ? [.loopbackV4] : servers) {
+      for (target, port) in try Self.lookUpSRVRecords(name, at: servers.isEmpty ? [.loopbackV4] : servers) {
         let endpoint = "\(scheme)://\(target.labels.joined(separator: ".")):\(port)"
         // DNS is not authenticated, so a certificate only counts for a name in the given domain.
         let isSecure =
@@ -42,7 +42,7 @@ struct ServiceDiscovery {
           endpoints.append(endpoint)
         } else {
           console.writeError(
-            Bytes("ignoring discovered insecure endpoint \(GoText.quoted(endpoint))\n"))
+            Bytes("ignoring discovered insecure endpoint \(GoStringFormatting.quoted(endpoint))\n"))
         }
       }
     }
@@ -53,13 +53,13 @@ struct ServiceDiscovery {
     return endpoints
   }
 
-  private static func lookUp(
+  private static func lookUpSRVRecords(
     _ name: DomainName, at servers: [SocketHost]
   ) throws(CommandFailure) -> [(target: DomainName, port: UInt16)] {
     var reason = ""
     for server in servers {
       do throws(Errno) {
-        let response = try query(name, at: SocketAddress(server, port: 53))
+        let response = try querySRV(name, at: SocketAddress(server, port: 53))
         if response.flags.contains(.truncated) {
           reason = "\(server) truncated its response"
         } else if response.answer.isConclusive {
@@ -78,11 +78,11 @@ struct ServiceDiscovery {
   }
 
   /// Blocks the thread, which has nothing else to do before the endpoints are known.
-  private static func query(
+  private static func querySRV(
     _ name: DomainName, at server: SocketAddress
   ) throws(Errno) -> DNSMessage {
     let query = DNSMessage(
-      id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
+      id: UInt16(truncatingIfNeeded: Machine.randomUInt64()), flags: .recursionDesired,
       question: Question(name, .srv), edns: DNSMessage.EDNS())
     let loop = try EventLoop()
     var result: Result<DNSMessage, Errno>?

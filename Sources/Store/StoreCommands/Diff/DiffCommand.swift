@@ -13,12 +13,12 @@ extension StoreCommand {
         help: "keep running after the comparison, and print each row that changes")
     }
   ) { (values, session) async throws(CommandFailure) in
-    var target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))
+    var target = try DiffTarget(operands: values.operands.map(ArgumentEncoding.decode))
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
     if case .prefixes(let desired, let actual, _) = target {
-      let reconciler = try await session.call { (client) async throws(StoreError) in
-        try await client.reconciler(desired: desired, actual: actual)
+      let reconciler = try await session.withClient { (client) async throws(StoreError) in
+        try await client.findReconciler(desired: desired, actual: actual)
       }
       if let reconciler, reconciler.actual != actual {
         throw CommandFailure(
@@ -27,8 +27,8 @@ extension StoreCommand {
       }
       target = .prefixes(desired: desired, actual: actual, reconciler: reconciler)
     }
-    var run = DiffRun(
-      client: try session.client(), console: session.console, state: DiffState(target),
+    var run = DiffSession(
+      client: try session.makeClient(), console: session.console, state: DiffState(target),
       printer: DiffPrinter(target: target, isJSON: format == .json))
     try await run.run(watches: values.boolean("watch"))
   }
@@ -36,10 +36,10 @@ extension StoreCommand {
 
 extension StoreClient {
   /// Returns the keys of the reconciler of these prefixes, if there is one whose state is readable.
-  fileprivate func reconciler(desired: Bytes, actual: Bytes) async throws(StoreError)
-    -> ReconcilerKeys?
+  fileprivate func findReconciler(desired: Bytes, actual: Bytes) async throws(StoreError)
+    -> ReconcilerPrefixes?
   {
-    for keys in ReconcilerKeys.candidates(desired: desired, actual: actual) {
+    for keys in ReconcilerPrefixes.possibleReconcilers(desired: desired, actual: actual) {
       do {
         if try await get(keys.binding)?.value == keys.bindingValue { return keys }
       } catch {
@@ -51,7 +51,7 @@ extension StoreClient {
 }
 
 /// One run of `store diff`: it reads and watches the keys, and prints the comparison.
-private struct DiffRun {
+private struct DiffSession {
   let client: StoreClient
   let console: CommandConsole
   var state: DiffState
@@ -68,15 +68,15 @@ private struct DiffRun {
     guard watches else {
       return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
     }
-    show(updates)
+    printUpdates(updates)
     do {
-      try await watch(after: revision)
+      try await watchWithRecovery(after: revision)
     } catch {
       throw CommandFailure(error)
     }
   }
 
-  private mutating func show(_ updates: [DiffState.Update]) {
+  private mutating func printUpdates(_ updates: [DiffState.Update]) {
     console.write(Bytes(printer.text(updates)))
   }
 
@@ -87,7 +87,7 @@ private struct DiffRun {
   ) {
     let unknown: Bytes
     do throws(StoreError) {
-      let result = try await readAll()
+      let result = try await readAllPrefixes()
       guard case .node(let name) = state.target, result.entries.isEmpty,
         try await !hasNodeObject(name)
       else { return result }
@@ -96,12 +96,12 @@ private struct DiffRun {
       throw CommandFailure(error)
     }
     throw CommandFailure(
-      .error, "node \(GoText.quoted(unknown)) not found",
+      .error, "node \(GoStringFormatting.quoted(unknown)) not found",
       hint: "'keelson store diff' without arguments shows all nodes.")
   }
 
   /// Reads all prefixes in pages, at the revision of the first response.
-  private func readAll() async throws(StoreError) -> (entries: [KeyValue], revision: Int64) {
+  private func readAllPrefixes() async throws(StoreError) -> (entries: [KeyValue], revision: Int64) {
     var entries: [KeyValue] = []
     var revision: Int64 = 0
     for prefix in state.target.prefixes {
@@ -132,13 +132,13 @@ private struct DiffRun {
   // MARK: - Watching
 
   /// Reads everything again after a compaction or an outage, and prints what changed meanwhile.
-  private mutating func watch(after first: Int64) async throws(StoreError) {
+  private mutating func watchWithRecovery(after first: Int64) async throws(StoreError) {
     var revision: Int64? = first
     while true {
       do throws(StoreError) {
-        if let revision { return try await follow(after: revision) }
-        let (entries, current) = try await readAll()
-        show(state.replace(with: entries))
+        if let revision { return try await watchChanges(after: revision) }
+        let (entries, current) = try await readAllPrefixes()
+        printUpdates(state.replace(with: entries))
         revision = current
       } catch {
         revision = nil
@@ -150,7 +150,7 @@ private struct DiffRun {
     }
   }
 
-  private mutating func follow(after revision: Int64) async throws(StoreError) {
+  private mutating func watchChanges(after revision: Int64) async throws(StoreError) {
     let (batches, sink) = AsyncStream.makeStream(of: Result<WatchBatch, StoreError>.self)
     let watches = state.target.prefixes.map { prefix in
       var request = WatchCreateRequest(prefix: prefix, startRevision: revision + 1)
@@ -165,15 +165,15 @@ private struct DiffRun {
         event.kv.map { ($0.key, event.type == .delete ? nil : $0) }
       }
       guard watches.count > 1 else {
-        show(state.apply(changes))
+        printUpdates(state.apply(changes))
         continue
       }
       // The desired keys of a batch are not read again, because they have no pair.
       let isInput = { [target = state.target] (key: Bytes) in
         target.isBatch && key.hasPrefix(target.prefixes[0])
       }
-      let pairs = try await readPairs(of: changes.map(\.key)).filter { !isInput($0.key) }
-      show(state.apply(changes.filter { isInput($0.key) } + pairs))
+      let pairs = try await readKeyPairs(of: changes.map(\.key)).filter { !isInput($0.key) }
+      printUpdates(state.apply(changes.filter { isInput($0.key) } + pairs))
     }
   }
 
@@ -191,8 +191,8 @@ private struct DiffRun {
 
   /// Two watches deliver their events in any order relative to each other. Both keys of a changed
   /// row are therefore read in one transaction, so that the row shows a state that existed.
-  private func readPairs(of changed: [Bytes]) async throws(StoreError) -> [DiffState.Change] {
-    let groups = Set(changed.compactMap { state.target.position(of: $0)?.group }).sorted()
+  private func readKeyPairs(of changed: [Bytes]) async throws(StoreError) -> [DiffState.Change] {
+    let groups = Set(changed.compactMap { state.target.groupAndName(of: $0)?.group }).sorted()
     let keys = groups.flatMap { group in state.target.prefixes.map { Bytes(joining: [$0, group]) } }
     var changes: [DiffState.Change] = []
     for start in stride(from: 0, to: keys.count, by: Self.readsMax) {

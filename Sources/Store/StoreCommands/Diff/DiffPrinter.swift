@@ -20,7 +20,7 @@ struct DiffPrinter {
     if isJSON {
       var document = json(rows)
       document["revision"] = .number(JSONNumber(revision))
-      return Self.line(document)
+      return Self.jsonLine(document)
     }
     switch target {
     case .node(let name): return Self.text(ofNode: name, rows)
@@ -40,7 +40,7 @@ struct DiffPrinter {
         object["node"] = .string(row.node)
         object["kind"] = .string(row.kind.rawValue)
       }
-      return Self.line(object)
+      return Self.jsonLine(object)
     }.joined()
   }
 
@@ -58,7 +58,7 @@ struct DiffPrinter {
     }
     if hasHeader { lines.removeFirst() }
     hasHeader = true
-    return table.append(Self.escaped(lines))
+    return table.renderKeepingWidths(Self.escapingControlCharacters(lines))
   }
 
   private static func text(ofNode name: Bytes, _ rows: [DiffRow]) -> String {
@@ -66,7 +66,7 @@ struct DiffPrinter {
     let others = rows.filter { $0.kind != .pod && $0.kind != .node }
       .map { [$0.kind.rawValue, $0.name] + $0.stateCells }
     var sections = [(["POD", "UID"], pods), (["KIND", "NAME"], others)]
-      .filter { !$0.1.isEmpty }.map { TextTable.plain.text(escaped([$0 + stateHeader] + $1)) }
+      .filter { !$0.1.isEmpty }.map { TextTable.plain.text(escapingControlCharacters([$0 + stateHeader] + $1)) }
     if sections.isEmpty {
       return "node \(name.printable): no desired state and no reported state\n"
     }
@@ -78,7 +78,7 @@ struct DiffPrinter {
   }
 
   /// Anyone who may write a key chooses the content of a cell, so it may contain escape sequences.
-  private static func escaped(_ lines: [[String]]) -> [[String]] {
+  private static func escapingControlCharacters(_ lines: [[String]]) -> [[String]] {
     lines.map { $0.map { Bytes($0).printable } }
   }
 
@@ -113,7 +113,7 @@ struct DiffPrinter {
     return object
   }
 
-  private static func line(_ object: JSONObject) -> String {
+  private static func jsonLine(_ object: JSONObject) -> String {
     JSONValue.object(object).goEscapedText.escapingUpperControls + "\n"
   }
 }

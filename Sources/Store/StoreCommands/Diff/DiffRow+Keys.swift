@@ -12,8 +12,8 @@ extension DiffRow {
   /// therefore also shows whether the desired value was written after the actual one.
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?) {
     self.init(
-      id: id, name: id.printable, desired: desired.map(Self.preview),
-      actual: actual.map(Self.preview))
+      id: id, name: id.printable, desired: desired.map(Self.valuePreview),
+      actual: actual.map(Self.valuePreview))
     details["desired"] = desired.map(Self.json) ?? .null
     details["actual"] = actual.map(Self.json) ?? .null
     switch (desired, actual) {
@@ -29,7 +29,7 @@ extension DiffRow {
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?, marker: KeyValue?) {
     self.init(key: id, desired: desired, actual: actual)
     let revision = desired?.modRevision ?? 0
-    apply(marker, actual: actual, isDesired: desired != nil) { record in
+    applyReconcilerMarker(marker, actual: actual, isDesired: desired != nil) { record in
       (record.error == nil ? record.revision : record.errorRevision) == revision
     }
   }
@@ -39,17 +39,17 @@ extension DiffRow {
     let newest = inputs.map(\.modRevision).max() ?? 0
     let summary = Bytes(inputs.count == 1 ? "1 key" : "\(inputs.count) keys")
     self.init(
-      key: ReconcilerKeys.batchKey,
+      key: ReconcilerPrefixes.batchKey,
       desired: KeyValue(key: prefix, modRevision: newest, value: summary), actual: actual)
-    apply(marker, actual: actual, isDesired: true) { record in
+    applyReconcilerMarker(marker, actual: actual, isDesired: true) { record in
       guard record.error == nil else { return record.errorRevision >= newest }
       // A deleted key has no revision, so the number of keys is compared too.
-      let keys = inputs.count { ReconcilerKeys.isSupported($0.key.dropFirst(prefix.count)) }
+      let keys = inputs.count { ReconcilerPrefixes.isSupportedKey($0.key.dropFirst(prefix.count)) }
       return record.revision >= newest && record.batchKeys == keys
     }
   }
 
-  private mutating func apply(
+  private mutating func applyReconcilerMarker(
     _ marker: KeyValue?, actual: KeyValue?, isDesired: Bool, isCurrent: (ReconcileRecord) -> Bool
   ) {
     guard let marker else {
@@ -68,7 +68,7 @@ extension DiffRow {
     }
   }
 
-  private static func preview(_ kv: KeyValue) -> String {
+  private static func valuePreview(_ kv: KeyValue) -> String {
     let value = kv.value
     guard value.count > previewBytesMax else { return value.isEmpty ? "\"\"" : value.printable }
     // UTF-8 continuation bytes are 10xxxxxx, and a character has at most three.

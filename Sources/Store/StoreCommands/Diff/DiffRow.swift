@@ -30,9 +30,9 @@ struct DiffRow: Hashable, Sendable {
     "not wanted": "not desired", "newer wish not taken up": "desired is newer",
   ]
 
-  var differenceText: String { withStaleness(Self.tableLabels[difference] ?? difference) }
+  var differenceText: String { appendingStaleNote(Self.tableLabels[difference] ?? difference) }
 
-  private func withStaleness(_ text: String) -> String {
+  private func appendingStaleNote(_ text: String) -> String {
     ([text].filter { !$0.isEmpty } + (isStale ? ["stale report"] : [])).joined(separator: ", ")
   }
 
@@ -51,7 +51,7 @@ struct DiffRow: Hashable, Sendable {
     if kind == .pod { object["uid"] = .string(id.text) }
     object["name"] = .string(name)
     for member in details.members { object[member.name] = member.value }
-    object["difference"] = .string(withStaleness(difference))
+    object["difference"] = .string(appendingStaleNote(difference))
     return object
   }
 }
@@ -59,7 +59,7 @@ struct DiffRow: Hashable, Sendable {
 extension Bytes {
   /// The bytes as they are if they are printable UTF-8, and otherwise as a quoted Go string.
   var printable: String {
-    if let utf8, utf8.unicodeScalars.allSatisfy(GoText.isPrintable) { return utf8 }
-    return GoText.quoted(self)
+    if let utf8, utf8.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable) { return utf8 }
+    return GoStringFormatting.quoted(self)
   }
 }

@@ -27,7 +27,7 @@ struct DiffState {
   mutating func apply(_ changes: [Change]) -> [Update] {
     var before: [Bytes: [DiffRow]] = [:]
     for (key, entry) in changes {
-      guard let (group, name) = target.position(of: key) else { continue }
+      guard let (group, name) = target.groupAndName(of: key) else { continue }
       if before[group] == nil { before[group] = target.rows(of: group, groups[group] ?? [:]) }
       groups[group, default: [:]][name] = entry
       if groups[group]?.isEmpty == true { groups[group] = nil }

@@ -10,7 +10,7 @@ enum DiffTarget: Hashable, Sendable {
   case allNodes
   case node(Bytes)
   /// `reconciler` is set if `keelson reconcile` maps the first prefix to the second.
-  case prefixes(desired: Bytes, actual: Bytes, reconciler: ReconcilerKeys? = nil)
+  case prefixes(desired: Bytes, actual: Bytes, reconciler: ReconcilerPrefixes? = nil)
 
   private static let nodesPrefix: Bytes = "/nodes/"
   private static let slash = UInt8(ascii: "/")
@@ -58,7 +58,7 @@ enum DiffTarget: Hashable, Sendable {
   }
 
   /// Returns the group of a key and the key's name within it, or nil if the key is not compared.
-  func position(of key: Bytes) -> (group: Bytes, name: Bytes)? {
+  func groupAndName(of key: Bytes) -> (group: Bytes, name: Bytes)? {
     switch self {
     case .allNodes, .node:
       guard key.hasPrefix(Self.nodesPrefix) else { return nil }
@@ -67,7 +67,7 @@ enum DiffTarget: Hashable, Sendable {
       let name = rest.dropFirst(end + 1)
       return name.hasPrefix("grants/") ? nil : (rest.prefix(end), name)
     case .prefixes(let desired, let actual, let reconciler):
-      if isBatch, key.hasPrefix(desired) { return (ReconcilerKeys.batchKey, key) }
+      if isBatch, key.hasPrefix(desired) { return (ReconcilerPrefixes.batchKey, key) }
       // If one prefix contains the other, a key belongs to the longer one.
       let prefix = [desired, actual, reconciler?.markers].compactMap(\.self).filter(key.hasPrefix)
         .max { $0.count < $1.count }
@@ -85,7 +85,7 @@ enum DiffTarget: Hashable, Sendable {
       return [DiffRow(key: group, desired: entries[desired], actual: entries[actual])]
     }
     let marker = entries[reconciler.markers]
-    guard isBatch, group == ReconcilerKeys.batchKey else {
+    guard isBatch, group == ReconcilerPrefixes.batchKey else {
       return [
         DiffRow(key: group, desired: entries[desired], actual: entries[actual], marker: marker)
       ]

@@ -21,7 +21,7 @@ struct NodeDiff {
       kind: .node, id: "", name: name, desired: "heartbeat",
       actual: hasHeartbeat ? "heartbeat" : nil, difference: hasHeartbeat ? "" : "no heartbeat")
     var rows =
-      pairs("pods/").map(Self.pod) + pairs("volumes/").map(Self.volume) + ingresses + otherKeys
+      desiredAndActualPairs("pods/").map(Self.makePodRow) + desiredAndActualPairs("volumes/").map(Self.makeVolumeRow) + ingresses + otherKeys
     for index in rows.indices where rows[index].actual != nil {
       // The proxy reports on Ingresses, and its own leased key shows whether it runs.
       rows[index].isStale =
@@ -33,7 +33,7 @@ struct NodeDiff {
   }
 
   /// A value that should be a JSON document.
-  private struct Document {
+  private struct JSONDocument {
     let modRevision: Int64
     /// Nil if the value is not JSON.
     let json: JSONValue?
@@ -46,7 +46,7 @@ struct NodeDiff {
     subscript(name: String) -> JSONValue? { json?[name] }
   }
 
-  private typealias Pair = (id: Bytes, desired: Document?, actual: Document?)
+  private typealias Pair = (id: Bytes, desired: JSONDocument?, actual: JSONDocument?)
 
   private func ids(under prefix: String) -> [Bytes] {
     let prefix = Bytes(prefix)
@@ -57,16 +57,16 @@ struct NodeDiff {
     entries[Bytes(joining: [Bytes(prefix), id])]
   }
 
-  private func pairs(_ directory: String) -> [Pair] {
+  private func desiredAndActualPairs(_ directory: String) -> [Pair] {
     let (desired, actual) = ("desired/" + directory, "actual/" + directory)
     return Set(ids(under: desired) + ids(under: actual)).sorted().map {
-      ($0, entry(desired, $0).map(Document.init), entry(actual, $0).map(Document.init))
+      ($0, entry(desired, $0).map(JSONDocument.init), entry(actual, $0).map(JSONDocument.init))
     }
   }
 
   /// Returns the row of a pair, with the differences that do not depend on the kind.
   /// `observedRevision` is the revision of the desired value that the report refers to.
-  private static func row(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
+  private static func makeRow(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
     var row = DiffRow(kind: kind, id: pair.id, name: pair.id.text)
     row.details["desired"] = pair.desired?.json ?? .null
     row.details["actual"] = pair.actual?.json ?? .null
@@ -83,17 +83,17 @@ struct NodeDiff {
     return row
   }
 
-  private static func summary(_ document: Document?, _ describe: (JSONValue) -> String) -> String? {
+  private static func summary(_ document: JSONDocument?, _ describe: (JSONValue) -> String) -> String? {
     document.map { $0.json.map(describe) ?? "not JSON" }
   }
 
   // MARK: - Pods
 
-  private static func pod(_ pair: Pair) -> DiffRow {
+  private static func makePodRow(_ pair: Pair) -> DiffRow {
     let observedRevision = pair.actual?["desiredRevision"]?.int64
-    var row = row(.pod, pair, observedRevision: observedRevision.flatMap { $0 > 0 ? $0 : nil })
+    var row = makeRow(.pod, pair, observedRevision: observedRevision.flatMap { $0 > 0 ? $0 : nil })
     row.name = podName(pair.desired) ?? podName(pair.actual) ?? ""
-    row.desired = summary(pair.desired, podAction)
+    row.desired = summary(pair.desired, desiredPodAction)
     row.actual = summary(pair.actual, podStatus)
     if pair.desired == nil, pair.actual?["staticPod"] != nil {
       (row.desired, row.difference) = ("run (static pod)", "")
@@ -107,12 +107,12 @@ struct NodeDiff {
     return row
   }
 
-  private static func podName(_ pod: Document?) -> String? {
+  private static func podName(_ pod: JSONDocument?) -> String? {
     guard let name = pod?["metadata"]?["name"]?.string else { return nil }
     return pod?["metadata"]?["namespace"]?.string.map { "\($0)/\(name)" } ?? name
   }
 
-  private static func podAction(_ pod: JSONValue) -> String {
+  private static func desiredPodAction(_ pod: JSONValue) -> String {
     if pod["metadata"]?["deletionTimestamp"]?.string != nil { return "stop" }
     let containers = pod["spec"]?["containers"]?.array?.compactMap { $0["name"]?.string }
     return "run" + (containers.map { " " + $0.joined(separator: ", ") } ?? "")
@@ -129,8 +129,8 @@ struct NodeDiff {
 
   // MARK: - Volumes, Ingresses and other keys
 
-  private static func volume(_ pair: Pair) -> DiffRow {
-    var row = row(.volume, pair, observedRevision: pair.actual?["revision"]?.int64)
+  private static func makeVolumeRow(_ pair: Pair) -> DiffRow {
+    var row = makeRow(.volume, pair, observedRevision: pair.actual?["revision"]?.int64)
     row.desired = summary(pair.desired) {
       ($0["action"]?.string ?? "no action") + ($0["bytes"]?.int64.map { " \($0) bytes" } ?? "")
     }
@@ -147,10 +147,10 @@ struct NodeDiff {
 
   /// A node writes one report for all of its Ingresses.
   private var ingresses: [DiffRow] {
-    let report = entries["actual/ingress"].map(Document.init)
+    let report = entries["actual/ingress"].map(JSONDocument.init)
     return ids(under: "desired/ingress/").sorted().map { id in
-      let desired = entry("desired/ingress/", id).map(Document.init)
-      var row = Self.row(
+      let desired = entry("desired/ingress/", id).map(JSONDocument.init)
+      var row = Self.makeRow(
         .ingress, (id, desired, report), observedRevision: report?["revision"]?.int64)
       let faults = (report?["faults"]?[id.text]?.array ?? []).compactMap { $0[0]?.string }
       let failure = report?["failure"]?.string

@@ -16,13 +16,13 @@ struct AuthRecords {
 
   /// Reads the records from a member of `source`. The snapshot is kept in an unlinked file.
   static func read(
-    from source: ImportPeer, _ configuration: ClientConfiguration, _ session: CommandSession
+    from source: ImportStoreClient, _ configuration: ClientConfiguration, _ session: CommandSession
   ) async throws(CommandFailure) -> AuthRecords {
-    let (users, roles) = try await names(in: source)
+    let (users, roles) = try await listUserAndRoleNames(in: source)
     if users.isEmpty, roles.isEmpty { return AuthRecords() }
     let directory = session.console.environment["TMPDIR"] ?? "/var/tmp"
-    let file = try unlinkedFile(in: directory)
-    let member = try await currentMember(configuration, session)
+    let file = try createUnlinkedFile(in: directory)
+    let member = try await findUpToDateMember(configuration, session)
     try await member.client.backup().write(to: file, named: "a snapshot of etcd in \(directory)")
     let records = try AuthRecords(snapshot: file, session.console.readBucket)
     guard records.users.count == users.count, records.roles.count == roles.count else {
@@ -34,8 +34,8 @@ struct AuthRecords {
     return records
   }
 
-  private static func unlinkedFile(in directory: String) throws(CommandFailure) -> FileDescriptor {
-    let path = "\(directory)/keelson-import-\(Machine.randomWord())"
+  private static func createUnlinkedFile(in directory: String) throws(CommandFailure) -> FileDescriptor {
+    let path = "\(directory)/keelson-import-\(Machine.randomUInt64())"
     do {
       let file = try Files.open(path, [.read, .write, .create, .exclusive])
       try Files.remove(path)
@@ -47,30 +47,30 @@ struct AuthRecords {
     }
   }
 
-  private static func names(
-    in source: ImportPeer
+  private static func listUserAndRoleNames(
+    in source: ImportStoreClient
   ) async throws(CommandFailure) -> (users: [String], roles: [String]) {
     do throws(StoreError) {
-      let users = try await source.client.auth(AuthUserListRequest()).users
-      return (users, try await source.client.auth(AuthRoleListRequest()).roles)
+      let users = try await source.client.sendAuthRequest(AuthUserListRequest()).users
+      return (users, try await source.client.sendAuthRequest(AuthRoleListRequest()).roles)
     } catch .status(let status) where status.code == EtcdStatus.unimplemented(path: "").code {
       return ([], [])
     } catch {
-      throw source.failure(error)
+      throw source.commandFailure(error)
     }
   }
 
   /// Returns the first member that serves a linearizable read, so that its snapshot is current.
-  private static func currentMember(
+  private static func findUpToDateMember(
     _ configuration: ClientConfiguration, _ session: CommandSession
-  ) async throws(CommandFailure) -> ImportPeer {
+  ) async throws(CommandFailure) -> ImportStoreClient {
     var failure = CommandFailure(.badArguments, "no endpoints")
     for endpoint in configuration.endpoints {
       var single = configuration
       single.endpoints = [endpoint]
       do throws(CommandFailure) {
-        let member = ImportPeer("etcd", try session.client(single))
-        _ = try await member.revision()
+        let member = ImportStoreClient("etcd", try session.makeClient(single))
+        _ = try await member.latestRevision()
         return member
       } catch {
         failure = error
@@ -96,8 +96,8 @@ struct AuthRecords {
   }
 
   /// Whether `source` still has these records. Always false for etcd 3.4, which has no AuthStatus.
-  func areCurrent(in source: ImportPeer) async -> Bool {
-    guard let status = try? await source.client.auth(AuthStatusRequest()) else { return false }
+  func areCurrent(in source: ImportStoreClient) async -> Bool {
+    guard let status = try? await source.client.sendAuthRequest(AuthStatusRequest()) else { return false }
     return status.authRevision == revision && status.enabled == isEnabled
   }
 
@@ -107,7 +107,7 @@ struct AuthRecords {
     for role in roles {
       try await target.addRoleIfMissing(role.name.text)
       for permission in role.keyPermission {
-        _ = try await target.auth(
+        _ = try await target.sendAuthRequest(
           AuthRoleGrantPermissionRequest(name: role.name.text, perm: permission))
       }
     }
@@ -115,7 +115,7 @@ struct AuthRecords {
     for user in users {
       let name = user.name.text
       do throws(StoreError) {
-        _ = try await target.auth(
+        _ = try await target.sendAuthRequest(
           AuthUserAddRequest(
             name: name, options: AuthUserAddOptions(noPassword: user.password.isEmpty),
             hashedPassword: Base64.encode(user.password)))
@@ -123,7 +123,7 @@ struct AuthRecords {
         existing.append(name)
       }
       for role in user.roles {
-        _ = try await target.auth(AuthUserGrantRoleRequest(user: name, role: role))
+        _ = try await target.sendAuthRequest(AuthUserGrantRoleRequest(user: name, role: role))
       }
     }
     return existing

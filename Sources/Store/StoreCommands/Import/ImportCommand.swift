@@ -24,15 +24,15 @@ extension StoreCommand {
           .badArguments, "import requires --from URL and accepts no arguments",
           hint: "See 'keelson help import'.")
       }
-      let etcd = try session.configuration.secondStore(
+      let etcd = try session.configuration.secondStoreConfiguration(
         at: endpoints, values, prefix: "from-", prompt: "Password for etcd: ", session.console)
-      let source = ImportPeer("etcd", try session.client(etcd)) { error in
+      let source = ImportStoreClient("etcd", try session.makeClient(etcd)) { error in
         [.status(.userNameEmpty), .status(.permissionDenied)].contains(error)
           ? "The import reads all keys, users and roles. Pass a user with the role root as --from-user."
           : importHint(for: error)
       }
       var storeImport = StoreImport(
-        source: source, target: ImportPeer("the store", try session.client(), hint: importHint),
+        source: source, target: ImportStoreClient("the store", try session.makeClient(), hint: importHint),
         console: session.console
       ) { () async throws(CommandFailure) in
         try await AuthRecords.read(from: source, etcd, session)

@@ -4,7 +4,7 @@ import Protobuf
 import StoreClient
 
 /// The source or target store of a copy. Its failures include its name.
-struct ImportPeer: Sendable {
+struct ImportStoreClient: Sendable {
   let name: String
   let client: StoreClient
   /// Returns a hint for an error, or nil to use the default hint.
@@ -26,18 +26,18 @@ struct ImportPeer: Sendable {
     do {
       return try await body(client)
     } catch {
-      throw failure(error)
+      throw commandFailure(error)
     }
   }
 
-  func failure(_ error: StoreError) -> CommandFailure {
+  func commandFailure(_ error: StoreError) -> CommandFailure {
     let failure = CommandFailure(error)
     return CommandFailure(
       failure.code, "\(name): \(failure.message)", hint: hint(error) ?? failure.hint)
   }
 
   /// Returns the newest revision, by a linearizable read.
-  func revision(reading key: Bytes = zeroKey) async throws(CommandFailure) -> Int64 {
+  func latestRevision(reading key: Bytes = zeroKey) async throws(CommandFailure) -> Int64 {
     try await read(RangeRequest(key: key, countOnly: true)).header?.revision ?? 0
   }
 

@@ -37,16 +37,16 @@ extension StoreCommand {
     }
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(1, "make-mirror takes one destination argument")
-    let plan = try MirrorPlan(values)
-    var destination = try session.configuration.secondStore(
+    let plan = try MirrorTransactionBuilder(values)
+    var destination = try session.configuration.secondStoreConfiguration(
       at: values.operands[0], values, prefix: "dest-", prompt: "Destination Password: ",
       session.console)
     if !values.boolean("dest-insecure-transport") {
       try destination.requireTLS(flag: "dest-insecure-transport")
     }
-    let mirror = Mirror(
-      plan, from: ImportPeer("source", try session.client()),
-      to: ImportPeer("destination", try session.client(destination)))
+    let mirror = StoreMirror(
+      plan, from: ImportStoreClient("source", try session.makeClient()),
+      to: ImportStoreClient("destination", try session.makeClient(destination)))
     let report = session.console.loop.scheduleRepeating(every: .seconds(30)) {
       session.console.write(Bytes("\(mirror.count)\n"))
     }
@@ -56,7 +56,7 @@ extension StoreCommand {
 }
 
 /// Turns the events of a source into transactions for a destination.
-struct MirrorPlan {
+struct MirrorTransactionBuilder {
   let prefix: Bytes
   private let destinationPrefix: Bytes
   private let operationsMax: Int64
@@ -71,8 +71,8 @@ struct MirrorPlan {
         .badArguments,
         "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one")
     }
-    prefix = ArgumentText.bytes(values.text("prefix"))
-    destinationPrefix = removes ? Bytes() : replacement.map(ArgumentText.bytes) ?? prefix
+    prefix = ArgumentEncoding.decode(values.text("prefix"))
+    destinationPrefix = removes ? Bytes() : replacement.map(ArgumentEncoding.decode) ?? prefix
     operationsMax = values.integer("max-txn-ops")
     guard operationsMax > 0 else {
       throw CommandFailure(.badArguments, "--max-txn-ops must be at least 1")
@@ -119,13 +119,13 @@ struct MirrorPlan {
 }
 
 /// A running `make-mirror`.
-private final class Mirror {
+private final class StoreMirror {
   private(set) var count = 0
-  private let plan: MirrorPlan
-  private let source: ImportPeer
-  private let destination: ImportPeer
+  private let plan: MirrorTransactionBuilder
+  private let source: ImportStoreClient
+  private let destination: ImportStoreClient
 
-  init(_ plan: MirrorPlan, from source: ImportPeer, to destination: ImportPeer) {
+  init(_ plan: MirrorTransactionBuilder, from source: ImportStoreClient, to destination: ImportStoreClient) {
     (self.plan, self.source, self.destination) = (plan, source, destination)
   }
 
@@ -137,7 +137,7 @@ private final class Mirror {
     _ = try await destination.call { (client) async throws(StoreError) in
       try await client.txn(TxnRequest())
     }
-    let current = try await source.revision(reading: request.key)
+    let current = try await source.latestRevision(reading: request.key)
     if revision <= 1 {
       try await source.readPages(of: plan.prefix, at: current) {
         (_, page) async throws(CommandFailure) in

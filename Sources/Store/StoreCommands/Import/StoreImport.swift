@@ -10,8 +10,8 @@ import StoreClient
 /// It only reads from etcd. An import that was interrupted after the copy resumes with the
 /// comparison.
 struct StoreImport {
-  private let source: ImportPeer
-  private let target: ImportPeer
+  private let source: ImportStoreClient
+  private let target: ImportStoreClient
   private let console: CommandConsole
   private let readAuth: () async throws(CommandFailure) -> AuthRecords
   /// The number of changes that the target has applied, and its revision.
@@ -38,7 +38,7 @@ struct StoreImport {
   }
 
   init(
-    source: ImportPeer, target: ImportPeer, console: CommandConsole,
+    source: ImportStoreClient, target: ImportStoreClient, console: CommandConsole,
     readAuth: @escaping () async throws(CommandFailure) -> AuthRecords
   ) {
     self.readAuth = readAuth
@@ -48,19 +48,19 @@ struct StoreImport {
   mutating func run(waitsForEnter: Bool) async throws(CommandFailure) {
     // Users that cannot be read must fail the import before any key is copied.
     var auth = try await readAuth()
-    let newest = try await source.revision()
+    let newest = try await source.latestRevision()
     try await apply(ImportRequest())
     try await checkTarget(accepts: auth)
-    if changes == 0 { try await copy(at: newest) }
-    guard try await source.revision() >= revision else { throw Self.notACopyFailure }
-    let keys = try await compare()
+    if changes == 0 { try await copyKeys(at: newest) }
+    guard try await source.latestRevision() >= revision else { throw Self.notACopyFailure }
+    let keys = try await compareStores()
     printLine(
       "The store has the same \(keys) keys as etcd at revision \(revision). Replicating new "
         + "changes.")
     if waitsForEnter {
       printLine("Stop the API servers, and then press Enter to finish the import.")
     }
-    try await follow(waitsForEnter: waitsForEnter)
+    try await applyChangesUntilCutover(waitsForEnter: waitsForEnter)
     if await !auth.areCurrent(in: source) { auth = try await readAuth() }
     try await copyUsers(auth)
     let leases = try await copyLeases()
@@ -76,7 +76,7 @@ struct StoreImport {
   private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
     let status = try await target.call { (client) async throws(StoreError) in
-      try await client.auth(AuthStatusRequest())
+      try await client.sendAuthRequest(AuthStatusRequest())
     }
     guard auth.isEnabled, !status.enabled else { return }
     console.writeError(
@@ -93,13 +93,13 @@ struct StoreImport {
     printLine("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
     for name in existing {
       printLine(
-        "The user \(GoText.quoted(name)) already existed in the store and keeps its password.")
+        "The user \(GoStringFormatting.quoted(name)) already existed in the store and keeps its password.")
     }
   }
 
   private func enableAuthentication() async throws(CommandFailure) {
     do {
-      _ = try await target.client.auth(AuthEnableRequest())
+      _ = try await target.client.sendAuthRequest(AuthEnableRequest())
     } catch {
       throw CommandFailure(
         .error, "all data is copied, but authentication could not be enabled: \(error)",
@@ -111,7 +111,7 @@ struct StoreImport {
   private func printLine(_ line: String) { console.write(Bytes(line + "\n")) }
 
   /// The store requires changes in revision order, so all keys are read and sorted first.
-  private mutating func copy(at copiedRevision: Int64) async throws(CommandFailure) {
+  private mutating func copyKeys(at copiedRevision: Int64) async throws(CommandFailure) {
     printLine("Copying revision \(copiedRevision).")
     var pairs: [KeyValue] = []
     try await source.readPages(at: copiedRevision) { _, page in pairs += page.kvs }
@@ -121,7 +121,7 @@ struct StoreImport {
   }
 
   /// Reads both stores at the target's revision, and returns how many keys they have.
-  private func compare() async throws(CommandFailure) -> Int {
+  private func compareStores() async throws(CommandFailure) -> Int {
     var count = 0
     try await source.readPages(at: revision) { (request, sourcePage) async throws(CommandFailure) in
       let targetPage = try await target.read(request)
@@ -134,7 +134,7 @@ struct StoreImport {
   }
 
   /// Applies etcd's changes until the cut-over is requested and etcd is idle.
-  private mutating func follow(waitsForEnter: Bool) async throws(CommandFailure) {
+  private mutating func applyChangesUntilCutover(waitsForEnter: Bool) async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<Input>.makeStream()
     let inputTask = Task { [source, console, revision] in
       await Self.forwardInputs(sink, from: source, after: revision, waitsForEnter ? console : nil)
@@ -155,11 +155,11 @@ struct StoreImport {
           .error, "standard input was closed while waiting for Enter",
           hint: "Run the import again in a terminal, or stop all clients that write to etcd and "
             + "add --cut-over. The import resumes where it stopped.")
-      case .failed(let error): throw source.failure(error)
+      case .failed(let error): throw source.commandFailure(error)
       case .tick:
         guard isCutOverRequested else { continue }
         (idleTicks, waitedTicks) = (idleTicks + 1, waitedTicks + 1)
-        if idleTicks >= Self.requiredIdleTicks, try await source.revision() <= revision { return }
+        if idleTicks >= Self.requiredIdleTicks, try await source.latestRevision() <= revision { return }
         if waitedTicks == 3 * Self.requiredIdleTicks {
           printLine("Waiting: a client is still writing \(lastKey) to etcd.")
         }
@@ -168,11 +168,11 @@ struct StoreImport {
   }
 
   private static func forwardInputs(
-    _ sink: AsyncStream<Input>.Continuation, from source: ImportPeer, after revision: Int64,
+    _ sink: AsyncStream<Input>.Continuation, from source: ImportStoreClient, after revision: Int64,
     _ console: CommandConsole?
   ) async {
     let request = WatchCreateRequest(
-      key: ImportPeer.zeroKey, rangeEnd: ImportPeer.zeroKey, startRevision: revision + 1)
+      key: ImportStoreClient.zeroKey, rangeEnd: ImportStoreClient.zeroKey, startRevision: revision + 1)
     await withTaskGroup { group in
       group.addTask {
         do throws(StoreError) {

@@ -2,14 +2,14 @@ import Base
 import EtcdAPI
 
 /// The candidates of an election as an observer sees them.
-struct ElectionView {
+struct ElectionCandidates {
   private var candidates: [Bytes: KeyValue] = [:]
   private var leader: KeyValue?
 
   /// Replaces all candidates. Returns the leader if it has changed.
   mutating func replace(with keys: [KeyValue]) -> KeyValue? {
     candidates = Dictionary(keys.map { ($0.key, $0) }) { first, _ in first }
-    return changedLeader()
+    return leaderIfChanged()
   }
 
   /// Applies watch events. Returns each new leader or new value of the leader, in order.
@@ -20,12 +20,12 @@ struct ElectionView {
       candidates[kv.key] = event.type == .delete ? nil : kv
       // A transaction is atomic, so no candidate leads between two of its events.
       if index + 1 < events.count, events[index + 1].kv?.modRevision == kv.modRevision { continue }
-      if let leader = changedLeader() { changes.append(leader) }
+      if let leader = leaderIfChanged() { changes.append(leader) }
     }
     return changes
   }
 
-  private mutating func changedLeader() -> KeyValue? {
+  private mutating func leaderIfChanged() -> KeyValue? {
     let oldest = candidates.values.min { ($0.createRevision, $0.key) < ($1.createRevision, $1.key) }
     defer { leader = oldest }
     return oldest == leader ? nil : oldest

@@ -17,14 +17,14 @@ package struct LockCandidate: Sendable {
   package init(name: String, lease: Int64, client: StoreClient) {
     self.client = client
     self.lease = lease
-    prefix = Self.prefix(of: name)
+    prefix = Self.keyPrefix(of: name)
     key = Bytes(joining: [prefix, Bytes(String(lease, radix: 16))])
   }
 
-  package static func prefix(of name: String) -> Bytes { ArgumentText.bytes(name + "/") }
+  package static func keyPrefix(of name: String) -> Bytes { ArgumentEncoding.decode(name + "/") }
 
   /// Renews the lease until that fails or the task is cancelled. Run it beside `acquire`.
-  package func renew() async throws(StoreError) {
+  package func keepLeaseAlive() async throws(StoreError) {
     for try await _ in client.keepAlive(id: lease) { firstRenewal.continuation.finish() }
   }
 
@@ -34,16 +34,16 @@ package struct LockCandidate: Sendable {
     // The client knows when the lease expires only after its first renewal.
     for await _ in firstRenewal.stream {}
     guard !Task.isCancelled else { throw .cancelled }
-    let created = try await create(value: value)
+    let created = try await createKey(value: value)
     var older = RangeRequest(prefix: prefix)
     (older.maxCreateRevision, older.limit, older.keysOnly) = (created - 1, 1, true)
     (older.sortTarget, older.sortOrder) = (.create, .descend)
     while true {
-      let response = try await retrying { () async throws(StoreError) in
-        try await client.txn(TxnRequest(success: [read(RangeRequest(key: key)), read(older)]))
+      let response = try await retryingWhileUnavailable { () async throws(StoreError) in
+        try await client.txn(TxnRequest(success: [rangeOperation(RangeRequest(key: key)), rangeOperation(older)]))
       }
-      guard var own = response.range(at: 0), own.kvs.first?.createRevision == created,
-        let others = response.range(at: 1)
+      guard var own = response.rangeResponse(at: 0), own.kvs.first?.createRevision == created,
+        let others = response.rangeResponse(at: 1)
       else { throw .leaseExpired }
       own.header = response.header
       guard let predecessor = others.kvs.first else { return own }
@@ -56,24 +56,24 @@ package struct LockCandidate: Sendable {
     var current = held
     while current.kvs.first?.createRevision == held.kvs.first?.createRevision {
       try await awaitDeletion(of: key, after: current.header?.revision ?? 0)
-      current = try await retrying { () async throws(StoreError) in
+      current = try await retryingWhileUnavailable { () async throws(StoreError) in
         try await client.range(RangeRequest(key: key))
       }
     }
   }
 
   /// Returns the create revision of the key. The comparison makes the request safe to repeat.
-  private func create(value: Bytes) async throws(StoreError) -> Int64 {
+  private func createKey(value: Bytes) async throws(StoreError) -> Int64 {
     let request = TxnRequest(
       compare: [
         Compare(result: .equal, target: .create, key: key, targetUnion: .createRevision(0))
       ],
       success: [RequestOp(request: .put(PutRequest(key: key, value: value, lease: lease)))],
-      failure: [read(RangeRequest(key: key))])
-    let response = try await retrying { () async throws(StoreError) in
+      failure: [rangeOperation(RangeRequest(key: key))])
+    let response = try await retryingWhileUnavailable { () async throws(StoreError) in
       try await client.txn(request)
     }
-    let existing = response.succeeded ? nil : response.range(at: 0)?.kvs.first
+    let existing = response.succeeded ? nil : response.rangeResponse(at: 0)?.kvs.first
     return existing?.createRevision ?? response.header?.revision ?? 0
   }
 
@@ -91,7 +91,7 @@ package struct LockCandidate: Sendable {
   }
 
   /// Repeats a request while the store is unavailable. The caller stops when the lease expires.
-  private func retrying<Response>(
+  private func retryingWhileUnavailable<Response>(
     _ request: () async throws(StoreError) -> Response
   ) async throws(StoreError) -> Response {
     while true {
@@ -104,11 +104,11 @@ package struct LockCandidate: Sendable {
     }
   }
 
-  private func read(_ request: RangeRequest) -> RequestOp { RequestOp(request: .range(request)) }
+  private func rangeOperation(_ request: RangeRequest) -> RequestOp { RequestOp(request: .range(request)) }
 }
 
 extension TxnResponse {
-  fileprivate func range(at index: Int) -> RangeResponse? {
+  fileprivate func rangeResponse(at index: Int) -> RangeResponse? {
     guard index < responses.count, case .range(let range) = responses[index].response else {
       return nil
     }

@@ -6,14 +6,14 @@ extension StoreCommand {
   static let lock = StoreCommand(
     "lock", operands: "NAME [-- PROGRAM ARGUMENTS...]", takesProgram: true,
     summary: "Hold a distributed lock while running a command, or until interrupted.",
-    flags: { declareTTL(&$0, default: "10") }
+    flags: { declareTTLFlag(&$0, default: "10") }
   ) { (values, session) async throws(CommandFailure) in
     let operands = values.operands + session.program
     guard let name = operands.first else {
       throw CommandFailure(
         .badArguments, "lock takes a lock name argument and an optional command to execute")
     }
-    try session.checkFormat()
+    try session.rejectTableFormat()
     try await LockHolder(
       session: session, name: name, value: Bytes(), ttlSeconds: ttl(values),
       program: Array(operands.dropFirst()), lossMessage: "session expired"
@@ -27,15 +27,15 @@ extension StoreCommand {
       flags.declare(
         "listen", letter: "l", .boolean,
         help: "print each elected leader instead of joining as a candidate")
-      declareTTL(&flags, default: "60")
+      declareTTLFlag(&flags, default: "60")
     }
   ) { (values, session) async throws(CommandFailure) in
-    try session.checkFormat()
+    try session.rejectTableFormat()
     switch (values.operands.count, values.boolean("listen")) {
     case (1, true): try await session.observeElection(values.operands[0])
     case (2, false):
       try await LockHolder(
-        session: session, name: values.operands[0], value: ArgumentText.bytes(values.operands[1]),
+        session: session, name: values.operands[0], value: ArgumentEncoding.decode(values.operands[1]),
         ttlSeconds: ttl(values), program: [], lossMessage: "elect: session expired"
       ).run()
     case (1, false): throw CommandFailure(.badArguments, "no proposal argument but -l not set")
@@ -46,7 +46,7 @@ extension StoreCommand {
     }
   }
 
-  private static func declareTTL(_ flags: inout FlagSet, default seconds: String) {
+  private static func declareTTLFlag(_ flags: inout FlagSet, default seconds: String) {
     flags.declare(
       "ttl", .integer, default: seconds,
       help: "seconds after which the lock or leadership is released if this client stops "
@@ -62,11 +62,11 @@ extension StoreCommand {
 extension CommandSession {
   /// Prints the leader's key whenever the leader or its value changes, until a signal arrives.
   fileprivate func observeElection(_ name: String) async throws(CommandFailure) {
-    let (client, prefix) = (try client(), LockCandidate.prefix(of: name))
-    try await untilStopSignal { () async throws(CommandFailure) in
-      var view = ElectionView()
+    let (client, prefix) = (try makeClient(), LockCandidate.keyPrefix(of: name))
+    try await runUntilStopSignal { () async throws(CommandFailure) in
+      var view = ElectionCandidates()
       do throws(StoreError) {
-        while !Task.isCancelled { try await follow(prefix, with: client, &view) }
+        while !Task.isCancelled { try await watchCandidates(prefix, with: client, &view) }
       } catch {
         if error != .cancelled { throw CommandFailure(error) }
       }
@@ -74,19 +74,19 @@ extension CommandSession {
   }
 
   /// Lists the candidates and watches them. Returns if the history was compacted.
-  private func follow(
-    _ prefix: Bytes, with client: StoreClient, _ view: inout ElectionView
+  private func watchCandidates(
+    _ prefix: Bytes, with client: StoreClient, _ view: inout ElectionCandidates
   ) async throws(StoreError) {
-    func show(_ leader: KeyValue?, _ header: ResponseHeader?) {
+    func printLeader(_ leader: KeyValue?, _ header: ResponseHeader?) {
       // Only the table format fails, which the command has rejected.
       if let leader { try? self.show(RangeResponse(header: header, kvs: [leader])) }
     }
     let list = try await client.range(RangeRequest(prefix: prefix))
-    show(view.replace(with: list.kvs), list.header)
+    printLeader(view.replace(with: list.kvs), list.header)
     let next = (list.header?.revision ?? 0) + 1
     do throws(StoreError) {
       for try await batch in client.watch(WatchCreateRequest(prefix: prefix, startRevision: next)) {
-        for leader in view.apply(batch.events) { show(leader, batch.header) }
+        for leader in view.apply(batch.events) { printLeader(leader, batch.header) }
       }
     } catch .compacted {
       return

@@ -36,7 +36,7 @@ struct LockHolder {
   func run() async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<Input>.makeStream()
     try session.onStopSignal { sink.yield(.signal($0)) }
-    let client = try session.client()
+    let client = try session.makeClient()
     let lease: Int64
     do {
       lease = try await client.leaseGrant(ttl: ttlSeconds).id
@@ -45,11 +45,11 @@ struct LockHolder {
     }
     let candidate = LockCandidate(name: name, lease: lease, client: client)
     let failure = await withTaskGroup(of: Void.self, returning: CommandFailure?.self) { group in
-      group.addTask { await Self.renew(candidate, sink) }
-      group.addTask { [value] in await Self.hold(candidate, value, sink) }
+      group.addTask { await Self.keepLeaseAlive(candidate, sink) }
+      group.addTask { [value] in await Self.acquireAndHoldLock(candidate, value, sink) }
       defer { group.cancelAll() }
       do throws(CommandFailure) {
-        try await handle(inputs, sink)
+        try await processInputs(inputs, sink)
         return nil
       } catch {
         // Releasing may take until the timeout, and the user must learn of the failure now.
@@ -60,17 +60,17 @@ struct LockHolder {
     try await release(candidate, after: failure)
   }
 
-  private static func renew(_ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation)
+  private static func keepLeaseAlive(_ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation)
     async
   {
     do throws(StoreError) {
-      try await candidate.renew()
+      try await candidate.keepLeaseAlive()
     } catch {
       sink.yield(.failed(error))
     }
   }
 
-  private static func hold(
+  private static func acquireAndHoldLock(
     _ candidate: LockCandidate, _ value: Bytes, _ sink: AsyncStream<Input>.Continuation
   ) async {
     do throws(StoreError) {
@@ -83,7 +83,7 @@ struct LockHolder {
     }
   }
 
-  private func handle(
+  private func processInputs(
     _ inputs: AsyncStream<Input>, _ sink: AsyncStream<Input>.Continuation
   ) async throws(CommandFailure) {
     var isHeld = false
@@ -93,16 +93,16 @@ struct LockHolder {
       switch input {
       case .acquired(let held):
         isHeld = true
-        if program.isEmpty { try session.show(held) } else { child = try start(held, sink) }
+        if program.isEmpty { try session.show(held) } else { child = try startProgram(held, sink) }
       case .signal(let signal):
         guard isHeld else { throw CommandFailure(.cancelled) }
         guard let child else { return }
         // The lock is held until the program has exited. If signaling fails, it has already exited.
         try? hasOwnGroup ? Process.signalGroup(child.pid, signal) : child.signal(signal)
       case .failed(let error):
-        guard let child else { throw failure(error) }
+        guard let child else { throw commandFailure(error) }
         if loss == nil { stop(child) }
-        loss = loss ?? failure(error)
+        loss = loss ?? commandFailure(error)
       case .programExited:
         if loss != nil, hasOwnGroup, let child { try? Process.signalGroup(child.pid, .kill) }
         let exit = try? child?.wait()
@@ -114,19 +114,19 @@ struct LockHolder {
     }
   }
 
-  private func failure(_ error: StoreError) -> CommandFailure {
+  private func commandFailure(_ error: StoreError) -> CommandFailure {
     guard error == .leaseExpired else { return CommandFailure(error) }
     return CommandFailure(
       .error, lossMessage,
       hint: "The lease expired or was revoked, or the key was deleted. "
-        + "Another client may hold \(GoText.quoted(name)) now.")
+        + "Another client may hold \(GoStringFormatting.quoted(name)) now.")
   }
 
-  private func start(
+  private func startProgram(
     _ held: RangeResponse, _ sink: AsyncStream<Input>.Continuation
   ) throws(CommandFailure) -> Process {
     var environment = session.console.environment
-    guard let path = Process.find(program[0], path: environment["PATH"] ?? "/usr/bin:/bin") else {
+    guard let path = Process.findExecutable(program[0], path: environment["PATH"] ?? "/usr/bin:/bin") else {
       throw CommandFailure(.error, "exec: \"\(program[0])\": executable file not found in $PATH")
     }
     environment["ETCD_LOCK_KEY"] = held.kvs.first?.key.text
@@ -162,11 +162,11 @@ struct LockHolder {
     do throws(StoreError) {
       _ = try await candidate.client.leaseRevoke(id: candidate.lease)
     } catch .status(.leaseNotFound) {
-      throw failure ?? self.failure(.leaseExpired)
+      throw failure ?? self.commandFailure(.leaseExpired)
     } catch {
       throw failure
         ?? CommandFailure(
-          .error, "cannot release \(GoText.quoted(name)): \(error)",
+          .error, "cannot release \(GoStringFormatting.quoted(name)): \(error)",
           hint: "It is released when its lease expires, within \(ttlSeconds) s.")
     }
     if let failure { throw failure }

@@ -23,7 +23,7 @@ struct AuthOptions: Equatable, Sendable {
       == (right.tokenFlag, right.tokenLifetime, right.bcryptCost, right.trustsCommonName)
   }
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "auth-token", .text, default: "simple",
       help: "type of authentication token: \"simple\", or \"jwt\" with options, such as "
@@ -53,32 +53,32 @@ struct AuthOptions: Equatable, Sendable {
     let parts = tokenFlag.split(byte: ",").map(String.init)
     if parts == ["simple"] || !usesTokens { return }
     guard parts.first == "jwt" else {
-      throw Self.invalid(
+      throw Self.invalidAuthTokenError(
         "the token type must be \"simple\", or \"jwt\" with options, such as "
           + "\"jwt,sign-method=RS256,priv-key=FILE\"")
     }
-    try readJWT(parts.dropFirst())
+    try parseJWTOptions(parts.dropFirst())
   }
 
-  private mutating func readJWT(_ parts: ArraySlice<String>) throws(ConfigurationError) {
+  private mutating func parseJWTOptions(_ parts: ArraySlice<String>) throws(ConfigurationError) {
     var options: [String: String] = [:]
     for part in parts {
       let pair = part.split(byte: "=").map(String.init)
       guard pair.count == 2, ["sign-method", "pub-key", "priv-key", "ttl"].contains(pair[0]),
         options.updateValue(pair[1], forKey: pair[0]) == nil
       else {
-        throw Self.invalid(
+        throw Self.invalidAuthTokenError(
           "invalid or repeated JWT option \"\(part)\"; write each option once, as "
             + "NAME=VALUE, where NAME is sign-method, pub-key, priv-key or ttl")
       }
     }
     guard let algorithm = options["sign-method"].flatMap(SignatureAlgorithm.init) else {
-      throw Self.invalid(
+      throw Self.invalidAuthTokenError(
         "the JWT option sign-method is required and must be one of "
           + SignatureAlgorithm.names.joined(separator: ", "))
     }
     guard let lifetime = Duration(goText: options["ttl"] ?? "5m"), lifetime >= .seconds(1) else {
-      throw Self.invalid("the JWT option ttl must be a duration of at least 1s, such as ttl=5m")
+      throw Self.invalidAuthTokenError("the JWT option ttl must be a duration of at least 1s, such as ttl=5m")
     }
     tokenLifetime = lifetime
     key = try Self.readKey(algorithm, options)
@@ -87,17 +87,17 @@ struct AuthOptions: Equatable, Sendable {
   private static func readKey(
     _ algorithm: SignatureAlgorithm, _ options: [String: String]
   ) throws(ConfigurationError) -> TokenKey {
-    let privateKey = try options["priv-key"].map(Self.read)
+    let privateKey = try options["priv-key"].map(Self.readKeyFile)
     guard !algorithm.isSymmetric else {
       guard let secret = privateKey?.content, !secret.isEmpty else {
-        throw Self.invalid(
+        throw Self.invalidAuthTokenError(
           "sign-method=\(algorithm.name) requires the option priv-key=FILE, where FILE "
             + "contains the shared secret and is not empty")
       }
       return TokenKey(algorithm, secret: secret)
     }
-    guard let publicKey = try options["pub-key"].map(Self.read) ?? privateKey else {
-      throw Self.invalid(
+    guard let publicKey = try options["pub-key"].map(Self.readKeyFile) ?? privateKey else {
+      throw Self.invalidAuthTokenError(
         "sign-method=\(algorithm.name) requires a key; add priv-key=FILE to sign and "
           + "verify tokens, or pub-key=FILE to only verify them")
     }
@@ -108,21 +108,21 @@ struct AuthOptions: Equatable, Sendable {
           try PrivateKey(pem: file.content, path: file.path)
         })
     } catch {
-      throw Self.invalid("\(error)")
+      throw Self.invalidAuthTokenError("\(error)")
     }
   }
 
-  private static func read(_ path: String) throws(ConfigurationError) -> (
+  private static func readKeyFile(_ path: String) throws(ConfigurationError) -> (
     path: String, content: Bytes
   ) {
     do {
       return (path, try Files.read(path))
     } catch {
-      throw invalid("cannot read \(path): \(error)")
+      throw invalidAuthTokenError("cannot read \(path): \(error)")
     }
   }
 
-  private static func invalid(_ reason: String) -> ConfigurationError {
+  private static func invalidAuthTokenError(_ reason: String) -> ConfigurationError {
     .unusable("--auth-token", reason: reason)
   }
 }

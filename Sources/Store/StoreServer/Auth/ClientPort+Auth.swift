@@ -25,7 +25,7 @@ extension ClientPort {
 
   /// Whether a certificate's CN names a user. A node's CN never does, so that the node CA cannot
   /// issue a certificate for the user root.
-  func namesUser(_ certificate: ClientIdentity) -> Bool {
+  func certificateNamesUser(_ certificate: ClientIdentity) -> Bool {
     trustsCommonName && !certificate.commonName.isEmpty
       && certificate.organizations != [CertificateRoles.node]
   }
@@ -39,15 +39,15 @@ extension ClientPort {
       if case .verify(let user, _, _) = job.work, case .rejected(.authenticationFailed) = outcome {
         self?.logger.warn("authentication failed", ["user": user.prefix(255).text])
       }
-      self?.finish(origin, with: outcome)
+      self?.finishPasswordJob(origin, with: outcome)
     }
   }
 
-  private func finish(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
+  private func finishPasswordJob(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
     guard let owner else { return }
     switch outcome {
     case .request(let event): owner.handle(event)
-    case .rejected(let status): reject(origin, status)
+    case .rejected(let status): rejectCall(origin, status)
     case .token(let token):
       deliver(
         response: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)

@@ -15,7 +15,7 @@ final class PasswordWorkers {
     case rejected(EtcdStatus)
   }
 
-  private struct Entry {
+  private struct QueuedJob {
     let job: PasswordJob
     /// Nil if the member issues no tokens.
     let issuer: StoreAuthTokens.Issuer?
@@ -33,7 +33,7 @@ final class PasswordWorkers {
   /// One core stays free for the event loop.
   private let threadCount = min(8, max(1, Machine.processorCount - 1))
   private var runningCount = 0
-  private var waiting = Deque<Entry>()
+  private var waiting = Deque<QueuedJob>()
 
   init(cost: Int, loop: EventLoop) throws(Errno) {
     self.cost = cost
@@ -48,11 +48,11 @@ final class PasswordWorkers {
   ) {
     guard waiting.count < Self.waitingMax else { return completion(.rejected(.tooManyRequests)) }
     waiting.append(
-      Entry(job: job, issuer: issuer, isStillNeeded: isStillNeeded, completion: completion))
-    startNext()
+      QueuedJob(job: job, issuer: issuer, isStillNeeded: isStillNeeded, completion: completion))
+    startWaitingJobs()
   }
 
-  private func startNext() {
+  private func startWaitingJobs() {
     while runningCount < threadCount, let entry = waiting.popFirst() {
       guard entry.isStillNeeded() else { continue }
       runningCount += 1
@@ -62,7 +62,7 @@ final class PasswordWorkers {
       } completion: { [self] outcome in
         runningCount -= 1
         if entry.isStillNeeded() { entry.completion(outcome) }
-        startNext()
+        startWaitingJobs()
       }
     }
   }

@@ -20,11 +20,11 @@ struct StoreAuthTokens {
         "username": .string(user.text), "revision": .number(JSONNumber(revision)),
         "exp": .number(JSONNumber((now.milliseconds + lifetime.milliseconds + 999) / 1_000)),
       ]
-      return key?.token(claims: Bytes(claims.text()))
+      return key?.signToken(claims: Bytes(claims.text()))
     }
   }
 
-  private struct Verified {
+  private struct VerifiedToken {
     let user: ClientIdentity.User
     /// The expiry time, in wall-clock milliseconds.
     var expiry: Int64
@@ -36,7 +36,7 @@ struct StoreAuthTokens {
 
   private let configuredKey: TokenKey?
   private let lifetime: Duration
-  private var verified: [Bytes: Verified] = [:]
+  private var verified: [Bytes: VerifiedToken] = [:]
 
   /// `key` is nil for simple tokens.
   init(key: TokenKey?, lifetime: Duration) {
@@ -44,7 +44,7 @@ struct StoreAuthTokens {
     self.lifetime = lifetime
   }
 
-  func issuer(secret: Bytes) -> Issuer { Issuer(key: key(secret), lifetime: lifetime) }
+  func issuer(secret: Bytes) -> Issuer { Issuer(key: signingKey(secret), lifetime: lifetime) }
 
   /// Returns the user of a `token` or `authorization` field.
   mutating func user(
@@ -67,25 +67,25 @@ struct StoreAuthTokens {
     return verified.values[index].user
   }
 
-  private func verify(_ token: Bytes, secret: Bytes, at now: WallTime) -> Verified? {
-    guard let text = key(secret)?.claims(of: token), let claims = try? JSONValue(parsing: text),
-      let name = claims["username"]?.string, let revision = claims["revision"].flatMap(Self.number),
+  private func verify(_ token: Bytes, secret: Bytes, at now: WallTime) -> VerifiedToken? {
+    guard let text = signingKey(secret)?.verifiedClaims(of: token), let claims = try? JSONValue(parsing: text),
+      let name = claims["username"]?.string, let revision = claims["revision"].flatMap(Self.doubleValue),
       revision >= 1
     else { return nil }
     // etcd accepts a token of another issuer that has no expiry.
-    guard let expiry = claims["exp"].map(Self.number) ?? .infinity,
-      let start = claims["nbf"].map(Self.number) ?? 0, start * 1_000 <= Double(now.milliseconds)
+    guard let expiry = claims["exp"].map(Self.doubleValue) ?? .infinity,
+      let start = claims["nbf"].map(Self.doubleValue) ?? 0, start * 1_000 <= Double(now.milliseconds)
     else { return nil }
-    return Verified(
+    return VerifiedToken(
       user: .token(name: Bytes(name), revision: UInt64(min(revision, 0x1p62))),
       expiry: Int64(min(max(expiry * 1_000, 0), 0x1p62)))
   }
 
-  private static func number(_ value: JSONValue) -> Double? {
+  private static func doubleValue(_ value: JSONValue) -> Double? {
     if case .number(let number) = value { number.double } else { nil }
   }
 
-  private func key(_ secret: Bytes) -> TokenKey? {
+  private func signingKey(_ secret: Bytes) -> TokenKey? {
     guard configuredKey == nil, !secret.isEmpty else { return configuredKey }
     return SignatureAlgorithm("HS256").map { TokenKey($0, secret: secret) }
   }

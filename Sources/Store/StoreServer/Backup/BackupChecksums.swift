@@ -9,7 +9,7 @@ struct BackupChecksums {
   private var digests: [RequestOrigin: Digest] = [:]
 
   /// Adds a SnapshotResponse from the core to the checksum.
-  mutating func update(_ message: Bytes, to origin: RequestOrigin) {
+  mutating func addMessage(_ message: Bytes, to origin: RequestOrigin) {
     let digest = digests[origin] ?? Digest(.sha256)
     digests[origin] = digest
     do throws(ProtobufError) {

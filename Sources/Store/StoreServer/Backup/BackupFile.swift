@@ -39,9 +39,9 @@ public final class BackupFile {
 
   /// Reads the entire file, so it fails for any backup that could not be restored.
   public func status() throws(RestoreError) -> Status {
-    let reader = try reader()
+    let reader = try makeBoltReader()
     if hasChecksum { try verifyChecksum() }
-    let state = try state(of: reader)
+    let state = try restoredKeySpace(of: reader)
     return Status(
       hash: try statusHash(of: reader), revision: state.revision, keys: state.keyCount,
       bytes: imageBytes)
@@ -62,7 +62,7 @@ public final class BackupFile {
     guard digest.finish() == expected else { throw .checksumWrong(path) }
   }
 
-  func reader() throws(RestoreError) -> BoltReader {
+  func makeBoltReader() throws(RestoreError) -> BoltReader {
     do throws(BoltError) {
       return try BoltReader(size: imageBytes) { [self] offset, count in
         // After a failure, the reader reports the missing page.
@@ -73,7 +73,7 @@ public final class BackupFile {
     }
   }
 
-  func state(of reader: BoltReader) throws(RestoreError) -> KeySpace {
+  func restoredKeySpace(of reader: BoltReader) throws(RestoreError) -> KeySpace {
     do throws(BackupError) {
       return try KeySpace.restored(from: reader)
     } catch {

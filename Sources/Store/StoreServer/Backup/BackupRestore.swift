@@ -30,8 +30,8 @@ public struct BackupRestore {
     flags.declare(
       "wal-dir", .text,
       help: "directory for the write-ahead log (default: inside the data directory)")
-    StoreConfiguration.declareInitialCluster(&flags)
-    StoreConfiguration.declareEncryption(&flags)
+    StoreConfiguration.declareInitialClusterFlags(&flags)
+    StoreConfiguration.declareEncryptionFlags(&flags)
     flags.declare(
       "in-place", .boolean,
       help: "overwrite the data of the stopped member in --data-dir, keeping its name and member "
@@ -74,13 +74,13 @@ public struct BackupRestore {
       isInPlace ? try wrappingStartError { () throws(StartError) in try lockDirectory() } : nil
     defer { extendLifetime(lock) }
     let planned = isInPlace ? try storedClusterIdentity() : try clusterIdentityFromFlags()
-    let reader = try backup.reader()
+    let reader = try backup.makeBoltReader()
     if !values.boolean("skip-hash-check") { try backup.verifyChecksum() }
     guard reader.hasCertificateRoles || values.isGiven("certificate-roles") else {
       throw .rolesUnknown(backup.path)
     }
-    var state = try backup.state(of: reader)
-    if values.isGiven("certificate-roles") { state.setCertificateRoles(try roles()) }
+    var state = try backup.restoredKeySpace(of: reader)
+    if values.isGiven("certificate-roles") { state.setCertificateRoles(try readCertificateRoles()) }
     let (keys, revision) = (state.keyCount, state.revision)
     let clusterIdentity = Self.restoredClusterIdentity(
       planned, hash: try backup.statusHash(of: reader), skipped)
@@ -97,7 +97,7 @@ public struct BackupRestore {
     let oldDataDirectory = try replaceDirectory(
       by: state, clusterIdentity, encryption, skipping: skipped)
     _ = try wrappingStartError { () throws(StartError) in
-      try wal.attach(Logger("store", minimum: .warn))
+      try wal.linkToDataDirectory(Logger("store", minimum: .warn))
     }
     return Outcome(
       directory: directory, keys: keys, revisions: (revision, revision + skipped),
@@ -153,10 +153,10 @@ public struct BackupRestore {
       memberList: MemberList(version: 1, members: planned.memberList.members))
   }
 
-  private func roles() throws(RestoreError) -> CertificateRoles? {
+  private func readCertificateRoles() throws(RestoreError) -> CertificateRoles? {
     let path = values.text("certificate-roles")
     if path == "none" { return nil }
-    return try wrappingStartError { () throws(StartError) in try StoreProcess.readRoles(path).roles
+    return try wrappingStartError { () throws(StartError) in try StoreProcess.readCertificateRoles(path).roles
     }
   }
 
@@ -167,7 +167,7 @@ public struct BackupRestore {
   /// Rejects a restore that would store encrypted data as plaintext, or reuse revisions. An
   /// unreadable directory passes, because that may be the reason for the restore.
   private func checkExistingData(
-    _ encryption: Encryption, revision: Int64, skipped: Int64
+    _ encryption: EncryptionAtRest, revision: Int64, skipped: Int64
   ) throws(RestoreError) {
     guard let stored = try? Files.read("\(directory)/\(CheckpointSummary.file.text)") else {
       return
@@ -186,7 +186,7 @@ public struct BackupRestore {
   }
 
   private func replaceDirectory(
-    by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity, _ encryption: Encryption,
+    by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity, _ encryption: EncryptionAtRest,
     skipping skipped: Int64
   ) throws(RestoreError) -> String? {
     var memberConfiguration = clusterIdentity.memberConfiguration
@@ -203,14 +203,14 @@ public struct BackupRestore {
     do throws(MemberError) {
       try StoreMember.restore(
         state, as: memberConfiguration, among: clusterIdentity.memberList,
-        skippingRevisions: skipped, disk: disk, salt: Machine.randomWord())
+        skippingRevisions: skipped, disk: disk, salt: Machine.randomUInt64())
     } catch {
       throw .start(description: StartError.member(error, directory: staging).description)
     }
     return try wrappingErrno { () throws(Errno) in
-      let oldDataDirectory = try OldDataArchive.archive(
+      let oldDataDirectory = try OldDataArchive.archiveFiles(
         in: directory, before: "restore", keeping: Self.stagingName)
-      try OldDataArchive.move(Files.list(staging), from: staging, to: directory)
+      try OldDataArchive.moveFiles(Files.list(staging), from: staging, to: directory)
       try Files.removeDirectory(staging)
       return oldDataDirectory
     }

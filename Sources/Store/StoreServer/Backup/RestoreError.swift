@@ -33,7 +33,7 @@ extension RestoreError: CustomStringConvertible {
         + "member/snap/db. To restore such a copy, add --skip-hash-check."
     case .checksumWrong(let path):
       "\(path) does not match its SHA-256 checksum. Use another snapshot."
-    case .backup(let path, let error): "\(path) \(Self.text(of: error))"
+    case .backup(let path, let error): "\(path) \(Self.errorMessage(of: error))"
     case .rolesUnknown(let path):
       "\(path) is an etcd snapshot and has no certificate roles (permissions of client "
         + "certificates), so every client would have full access. Specify --certificate-roles "
@@ -60,7 +60,7 @@ extension RestoreError: CustomStringConvertible {
     }
   }
 
-  private static func text(of error: BackupError) -> String {
+  private static func errorMessage(of error: BackupError) -> String {
     switch error {
     case .file(.notBolt):
       "is not a Keelson or etcd snapshot. If it is compressed, decompress it first. To restore an "

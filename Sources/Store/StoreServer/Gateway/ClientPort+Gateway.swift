@@ -30,7 +30,7 @@ extension ClientPort {
     var fields = cors
     fields.append(FieldName.contentType, Self.json)
     guard let route = GatewayRoute(path: request.path) else {
-      return respond(EtcdStatus(code: 5, text: "Not Found"), fields, on: stream)
+      return respondWithError(EtcdStatus(code: 5, text: "Not Found"), fields, on: stream)
     }
     if route.method == .watch || route.method == .leaseKeepAlive,
       let handshake = WebSocketHandshake(request.fields)
@@ -40,26 +40,26 @@ extension ClientPort {
     guard request.method == Self.post else {
       fields.append("allow", Self.post)
       let status = EtcdStatus(code: 12, text: "Method Not Allowed")
-      return respond(status, as: .methodNotAllowed, fields, on: stream)
+      return respondWithError(status, as: .methodNotAllowed, fields, on: stream)
     }
     let origin = RequestOrigin(stream)
     do throws(EtcdStatus) {
       let method = try method(of: route)
-      let timeout = try Self.timeout(in: request.fields)
-      let messages = try messages(in: request.body, of: route)
-      try open(method, on: origin, from: request.peer, metadata: Self.metadata(in: request.fields))
+      let timeout = try Self.parseGRPCTimeout(in: request.fields)
+      let messages = try decodeMessages(in: request.body, of: route)
+      try openCall(method, on: origin, from: request.peer, metadata: Self.grpcMetadata(in: request.fields))
       var call = GatewayCall(encoder: GatewayResponseEncoder(route), fields: fields)
       if let timeout {
         call.deadline = loop.schedule(after: timeout) { [weak self] in
-          self?.reject(origin, .deadlineExceeded)
+          self?.rejectCall(origin, .deadlineExceeded)
         }
       }
       gatewayCalls[origin] = call
       if route.mayWait { server?.cancelOnEOF(stream) }
       for message in messages { receive(message, on: origin) }
-      halfClose(origin)
+      handleHalfClose(origin)
     } catch {
-      respond(error, fields, on: stream)
+      respondWithError(error, fields, on: stream)
     }
   }
 
@@ -68,7 +68,7 @@ extension ClientPort {
     _ fields: HeaderFields, on stream: HTTPStreamID
   ) {
     let origin = RequestOrigin(stream)
-    var metadata = Self.metadata(in: request.fields)
+    var metadata = Self.grpcMetadata(in: request.fields)
     // Browsers cannot set headers, so etcd takes a token from the subprotocols "Bearer, TOKEN".
     let hasToken = handshake.subprotocols.count == 2 && handshake.subprotocols[0] == "Bearer"
     if hasToken { metadata.append("token", Bytes(handshake.subprotocols[1])) }
@@ -76,9 +76,9 @@ extension ClientPort {
       guard gateway.allowsWebSocket(request.fields) else {
         throw EtcdStatus(code: 7, text: "the origin of this page is not listed in --cors")
       }
-      try open(try method(of: route), on: origin, from: request.peer, metadata: metadata)
+      try openCall(try method(of: route), on: origin, from: request.peer, metadata: metadata)
     } catch {
-      return respond(error, fields, on: stream)
+      return respondWithError(error, fields, on: stream)
     }
     let socket = GatewaySocket(messageBytesMax: 2 * messageBytesMax) { [weak self] in
       self?.handle($0, of: route, on: origin)
@@ -88,25 +88,25 @@ extension ClientPort {
     let response = handshake.responseFields(subprotocol: hasToken ? "Bearer" : nil) {
       Digest.hash($0, .sha1)
     }
-    if server?.switchProtocols(response, on: stream, to: socket) != true { cancel(origin) }
+    if server?.switchProtocols(response, on: stream, to: socket) != true { cancelCall(origin) }
   }
 
   private func handle(
     _ event: GatewaySocket.Event, of route: GatewayRoute, on origin: RequestOrigin
   ) {
     switch event {
-    case .writable: resume(origin)
-    case .closed: cancel(origin)
+    case .writable: resumeCall(origin)
+    case .closed: cancelCall(origin)
     case .received(let json):
       do throws(EtcdStatus) {
-        for message in try messages(in: json, of: route) { receive(message, on: origin) }
+        for message in try decodeMessages(in: json, of: route) { receive(message, on: origin) }
       } catch {
-        reject(origin, error)
+        rejectCall(origin, error)
       }
     }
   }
 
-  private func method(of route: GatewayRoute) throws(EtcdStatus) -> Method {
+  private func method(of route: GatewayRoute) throws(EtcdStatus) -> RPCMethod {
     switch methods[route.grpcPath] {
     case .core(let method): return method
     case .unimplemented(let status): throw status
@@ -114,10 +114,10 @@ extension ClientPort {
     }
   }
 
-  private func messages(in body: Bytes, of route: GatewayRoute) throws(EtcdStatus) -> [Bytes] {
+  private func decodeMessages(in body: Bytes, of route: GatewayRoute) throws(EtcdStatus) -> [Bytes] {
     let messages: [Bytes]
     do throws(GatewayRequestError) {
-      messages = try route.messages(in: body)
+      messages = try route.decodeMessages(in: body)
     } catch {
       throw error.status
     }
@@ -128,7 +128,7 @@ extension ClientPort {
     return messages
   }
 
-  private static func timeout(in fields: HeaderFields) throws(EtcdStatus) -> Duration? {
+  private static func parseGRPCTimeout(in fields: HeaderFields) throws(EtcdStatus) -> Duration? {
     guard let value = fields[FieldName.grpcTimeout] else { return nil }
     guard let nanoseconds = GRPCRequest.nanoseconds(timeout: value) else {
       throw EtcdStatus(code: 3, text: "invalid grpc-timeout: \(value.text)")
@@ -137,7 +137,7 @@ extension ClientPort {
   }
 
   /// Returns the headers with the names that they have as gRPC metadata.
-  private static func metadata(in fields: HeaderFields) -> HeaderFields {
+  private static func grpcMetadata(in fields: HeaderFields) -> HeaderFields {
     guard fields.hasName(startingWith: metadataPrefix) else { return fields }
     return HeaderFields(
       fields.map { field in
@@ -147,7 +147,7 @@ extension ClientPort {
   }
 
   /// Returns the response to a request that the HTTP server itself rejects.
-  func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
+  func rejectionResponse(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     guard status == .contentTooLarge, let request, gateway.isEnabled,
       GatewayRoute.isGatewayPath(request.target)
     else { return HTTPRejection(status) }
@@ -183,7 +183,7 @@ extension ClientPort {
     do throws(ProtobufError) {
       chunk = isPart ? try call.encoder.encode(part: bytes) : try call.encoder.encode(bytes)
     } catch {
-      return reject(origin, Self.status(of: error))
+      return rejectCall(origin, Self.status(of: error))
     }
     if let socket = call.socket { return socket.send(line: chunk) }
     if !call.hasSentHead { server?.sendHead(.ok, call.fields, on: origin.id) }
@@ -224,7 +224,7 @@ extension ClientPort {
     }
   }
 
-  private func respond(
+  private func respondWithError(
     _ status: EtcdStatus, as code: StatusCode? = nil, _ fields: HeaderFields,
     on stream: HTTPStreamID
   ) {

@@ -9,7 +9,7 @@ struct GatewayOptions: Equatable, Sendable {
   /// `--host-whitelist`; nil allows every host.
   private let hosts: [Bytes]?
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "enable-grpc-gateway", .boolean, default: "true",
       help: "serve the etcd API as JSON over HTTP, under the path /v3/")
@@ -25,22 +25,22 @@ struct GatewayOptions: Equatable, Sendable {
   init(_ values: FlagValues) throws(ConfigurationError) {
     isEnabled = values.boolean("enable-grpc-gateway")
     let access = AccessOptions(values: values)
-    func list(_ flag: String) throws(ConfigurationError) -> [String]? {
-      let items = try access.list(flag).map { $0.replacing(bytes: " ", with: "").lowercased() }
+    func listFlagValue(_ flag: String) throws(ConfigurationError) -> [String]? {
+      let items = try access.listFlagValue(flag).map { $0.replacing(bytes: " ", with: "").lowercased() }
       return items.isEmpty || items.contains("*") ? nil : items
     }
-    let origins = try list("cors")
+    let origins = try listFlagValue("cors")
     for origin in origins ?? [] {
       let parts = origin.split(byte: "/", omittingEmptySubsequences: false)
       guard parts.count == 3, parts[0].utf8.last == UInt8(ascii: ":"), parts[1].isEmpty,
         !parts[2].isEmpty
       else {
         throw .unusable(
-          access.spelling("cors"), reason: "expected * or SCHEME://HOST[:PORT], got \(origin)")
+          access.flagNameAsGiven("cors"), reason: "expected * or SCHEME://HOST[:PORT], got \(origin)")
       }
     }
     self.origins = origins?.map { Bytes($0) }
-    hosts = try list("host-whitelist")?.map { Bytes($0) }
+    hosts = try listFlagValue("host-whitelist")?.map { Bytes($0) }
   }
 
   // MARK: - Hosts

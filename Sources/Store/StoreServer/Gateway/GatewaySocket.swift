@@ -38,7 +38,7 @@ final class GatewaySocket: ChannelDelegate {
   func received(_ bytes: Bytes, on channel: Channel) {
     var input = bytes
     do throws(WebSocketError) {
-      while self.channel != nil, let message = try reader.next(from: &input) {
+      while self.channel != nil, let message = try reader.nextMessage(from: &input) {
         switch message.kind {
         case .text, .binary: onEvent(.received(message.payload))
         case .close: close()

@@ -46,13 +46,13 @@ extension ClusterIdentity {
         clusterIdentity = ClusterIdentity(
           identity: identity, memberList: MemberList(members: members))
       }
-      try clusterIdentity.rewrite("peers", in: directory, logger)
+      try clusterIdentity.rewriteFileIfChanged("peers", in: directory, logger)
     case (.success, _), (.failure, _): break
     }
   }
 
   /// Writes one of `files` again, unless it has the right content.
-  func rewrite(_ name: String, in directory: String, _ logger: Logger) throws(StartError) {
+  func rewriteFileIfChanged(_ name: String, in directory: String, _ logger: Logger) throws(StartError) {
     let path = "\(directory)/\(name)"
     let found = Result { () throws(Errno) in try Files.read(path) }
     guard let content = files[name], found != .success(content) else { return }

@@ -16,7 +16,7 @@ struct IntegrityOptions: Equatable, Sendable {
     "experimental-compact-hash-check-time",
   ]
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     for name in periodFlags {
       flags.declare(
         name, .duration, default: "0s",

@@ -11,13 +11,13 @@ final class ReadOnlyDisk: Disk {
     (self.directory, self.walParent) = (directory, walParent)
   }
 
-  func root(of file: FilePath) -> String {
+  func rootDirectory(of file: FilePath) -> String {
     file == "wal" || file.directory == "wal" ? walParent : directory
   }
 
   func list(_ directory: FilePath?) throws(DiskError) -> [String] {
     do throws(DiskError) {
-      return try access(directory ?? ".") { path throws(Errno) in try Files.list(path) }
+      return try withFullPath(directory ?? ".") { path throws(Errno) in try Files.list(path) }
     } catch {
       guard case .notFound = error else { throw error }
       return []
@@ -25,11 +25,11 @@ final class ReadOnlyDisk: Disk {
   }
 
   func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try access(file) { path throws(Errno) in try Files.status(path).size }
+    try withFullPath(file) { path throws(Errno) in try Files.status(path).size }
   }
 
   func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try access(file) { path throws(Errno) in try Files.open(path, .read).read(count, at: offset) }
+    try withFullPath(file) { path throws(Errno) in try Files.open(path, .read).read(count, at: offset) }
   }
 
   func submit(_ operations: [DiskOperation], token: DiskToken) {
@@ -40,11 +40,11 @@ final class ReadOnlyDisk: Disk {
     preconditionFailure("the disk is read-only")
   }
 
-  private func access<Value>(
+  private func withFullPath<Value>(
     _ file: FilePath, _ body: (String) throws(Errno) -> Value
   ) throws(DiskError) -> Value {
     do {
-      return try body("\(root(of: file))/\(file.text)")
+      return try body("\(rootDirectory(of: file))/\(file.text)")
     } catch {
       throw error == .notFound ? .notFound(file) : .failed(file, errno: error.rawValue)
     }

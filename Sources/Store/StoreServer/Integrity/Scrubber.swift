@@ -8,7 +8,7 @@ import StoreServerCore
 /// Every second it checks that the data directory and the log exist, and continues the current
 /// pass, which verifies the checksums of all files. Files are opened by name, because the member's
 /// own descriptors and mappings still work after a file has been deleted or replaced.
-final class Scrubber {
+final class BackgroundFileVerifier {
   enum Finding: Sendable {
     case damaged(FilePath)
     /// The file `member` or `peers` does not have the expected content.
@@ -37,7 +37,7 @@ final class Scrubber {
   }
 
   /// Does the work of one `period`, and calls `report` on the loop for each finding.
-  func advance(
+  func verifyNextFiles(
     _ member: borrowing StoreMember, _ clusterIdentity: ClusterIdentity, on loop: EventLoop,
     report: @escaping (Finding) -> Void
   ) {
@@ -54,7 +54,7 @@ final class Scrubber {
     let identityFiles = clusterIdentity.files
     isBusy = true
     let work: @Sendable () -> [Finding] = { [directory, checks] in
-      Scrubber.verify(checks, and: identityFiles, in: directory)
+      BackgroundFileVerifier.verify(checks, and: identityFiles, in: directory)
     }
     loop.offload(to: workers) {
       work()
@@ -65,7 +65,7 @@ final class Scrubber {
   }
 
   /// Returns a damaged file of the log or the manifest, or a missing or short segment. Blocks.
-  func findDamage(_ member: borrowing StoreMember) -> FilePath? {
+  func findDamagedFile(_ member: borrowing StoreMember) -> FilePath? {
     let (active, all) = (member.activeFiles, member.storedFiles)
     let damaged = active.first { !Self.isIntact($0, in: directory, readsContent: true) }
     return (damaged ?? all.first { !Self.isIntact($0, in: directory, readsContent: false) })?.path
@@ -77,9 +77,9 @@ final class Scrubber {
   ) -> [Finding] {
     let damaged = checks.filter { !isIntact($0.file, in: directory, readsContent: $0.readsContent) }
     let changed = identityFiles.filter { name, content in
-      !passes { try Files.read("\(directory)/\(name)") == content }
+      !passesUnlessDamaged { try Files.read("\(directory)/\(name)") == content }
     }
-    guard passes({ try Files.status(directory).kind == .directory }) else {
+    guard passesUnlessDamaged({ try Files.status(directory).kind == .directory }) else {
       return [.directoryRemoved]
     }
     return changed.map { Finding.identityDamaged($0.key) }
@@ -88,7 +88,7 @@ final class Scrubber {
 
   private static func isIntact(_ file: StoredFile, in directory: String, readsContent: Bool) -> Bool
   {
-    passes {
+    passesUnlessDamaged {
       let descriptor = try Files.open("\(directory)/\(file.path.text)", [.read])
       let size = try descriptor.status().size
       guard readsContent else { return size >= file.sizeMin }
@@ -97,7 +97,7 @@ final class Scrubber {
   }
 
   /// Errors such as a lack of file descriptors do not indicate damage, so the check passes.
-  private static func passes(_ check: () throws -> Bool) -> Bool {
+  private static func passesUnlessDamaged(_ check: () throws -> Bool) -> Bool {
     do {
       return try check()
     } catch {

@@ -44,7 +44,7 @@ final class StartupRepair {
   /// Runs the loop until the repair has finished or is cancelled.
   func run(after damage: MemberError) throws(StartError) -> StoreServer.Termination {
     defer { transport.close() }
-    if peers.isEmpty || ForceNewCluster.isDue(configuration) {
+    if peers.isEmpty || ForceNewClusterOperation.shouldRun(configuration) {
       guard damage.logPosition == configuration.integrity.discardedLogPosition else {
         throw .damagedWithoutPeers(damage, directory: directory)
       }
@@ -52,7 +52,7 @@ final class StartupRepair {
       return .restart
     }
     logger.error(
-      "alarm CORRUPT: \(StartError.text(of: damage, directory)) "
+      "alarm CORRUPT: \(StartError.errorMessage(of: damage, directory)) "
         + "Automatically repairing this member with data from the other members.")
     if damage.damagedPart == .checkpoint {
       copyCheckpoint()
@@ -62,9 +62,9 @@ final class StartupRepair {
     }
     transport.close()
     // The directory is marked only after the replacement, so restoring the file by hand works too.
-    _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity).decide(
+    _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity).determineIdentity(
       transport.channelSettings, loop: transport.loop)
-    try save(named: MemberRebuild.marker)
+    try saveClusterIdentity(named: MemberRebuild.marker)
     return isCancelled ? .exit(code: 0) : .rebuild
   }
 
@@ -86,9 +86,9 @@ final class StartupRepair {
     transport.onMemberList = { [weak self] memberList in
       guard let self, memberList.version > clusterIdentity.memberList.version else { return }
       clusterIdentity.memberList = memberList
-      transport.loop.submitLocally { [self] in startCopy() }
+      transport.loop.submitLocally { [self] in startCheckpointCopy() }
     }
-    startCopy()
+    startCheckpointCopy()
     transport.dialAll()
     let loop = transport.loop
     let ticks = loop.scheduleRepeating(every: memberConfiguration.heartbeat) { [self] in
@@ -107,7 +107,7 @@ final class StartupRepair {
     if let repair, repair.isFinished { logger.info("checkpoint repaired", ["peer": repair.source]) }
   }
 
-  private func startCopy() {
+  private func startCheckpointCopy() {
     guard clusterIdentity.memberList[memberConfiguration.id] != nil, !peers.isEmpty else {
       return isRemoved = true
     }
@@ -120,7 +120,7 @@ final class StartupRepair {
     let archive = FilePath("before-discard-\(Machine.wallTime().milliseconds)")
     do throws(MemberError) {
       let retained = try StoreMember.discardDamagedLog(
-        memberConfiguration, movingTo: archive, disk: disk, salt: Machine.randomWord())
+        memberConfiguration, movingTo: archive, disk: disk, salt: Machine.randomUInt64())
       clusterIdentity.memberList = retained.roster
       logger.warn(
         "discarded the write-ahead log from the damaged record onward; all later writes are lost",
@@ -128,10 +128,10 @@ final class StartupRepair {
     } catch {
       throw .member(error, directory: directory)
     }
-    try save(named: "peers")
+    try saveClusterIdentity(named: "peers")
   }
 
-  private func save(named name: String) throws(StartError) {
+  private func saveClusterIdentity(named name: String) throws(StartError) {
     do throws(Errno) {
       try clusterIdentity.write(in: directory, named: name)
     } catch {

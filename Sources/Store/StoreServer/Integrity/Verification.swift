@@ -5,7 +5,7 @@ import StoreServerCore
 import WAL
 
 /// The result of `keelson store verify`, which checks a stopped member's files and changes nothing.
-public struct Verification: Sendable {
+public struct DataDirectoryVerification: Sendable {
   /// One message for each damaged file, with what to do about it.
   public private(set) var damage: [String] = []
   /// The reasons why some or all files could not be checked.
@@ -19,7 +19,7 @@ public struct Verification: Sendable {
     flags.declare("data-dir", .text, help: "data directory of a stopped member")
     flags.declare(
       "wal-dir", .text, help: "write-ahead log directory, if the member was started with --wal-dir")
-    StoreConfiguration.declareEncryption(&flags)
+    StoreConfiguration.declareEncryptionFlags(&flags)
     return flags
   }()
 
@@ -32,14 +32,14 @@ public struct Verification: Sendable {
         errors.append("\(path) is not a member's data directory, or this user cannot read it.")
         return
       }
-      let lock = try Self.lock(path)
+      let lock = try Self.lockDirectory(path)
       defer { extendLifetime(lock) }
       let encryption = try KeyFile.read(values.text("encryption-key-file"))
       // A copy of a data directory links to the log of the original, which may be running.
-      let walParent = try Self.walParent(of: path, values)
-      let walLock = try Self.lock(walParent)
+      let walParent = try Self.walParentDirectory(of: path, values)
+      let walLock = try Self.lockDirectory(walParent)
       defer { extendLifetime(walLock) }
-      try check(path, on: ReadOnlyDisk(path, walParent: walParent), encryption)
+      try checkDataDirectory(path, on: ReadOnlyDisk(path, walParent: walParent), encryption)
     } catch .inUse(let directory) {
       errors.append("\(directory) is in use by a running member. Stop the member first.")
     } catch {
@@ -47,7 +47,7 @@ public struct Verification: Sendable {
     }
   }
 
-  private static func lock(_ path: String) throws(StartError) -> FileDescriptor {
+  private static func lockDirectory(_ path: String) throws(StartError) -> FileDescriptor {
     do throws(Errno) {
       let descriptor = try Files.open(path, [.read, .directory])
       if try descriptor.tryLock(exclusive: false) { return descriptor }
@@ -58,33 +58,33 @@ public struct Verification: Sendable {
   }
 
   /// Returns the directory that contains the member's `wal/`.
-  private static func walParent(of path: String, _ values: FlagValues) throws(StartError) -> String
+  private static func walParentDirectory(of path: String, _ values: FlagValues) throws(StartError) -> String
   {
     let isLocal = (try? Files.status(path + "/wal", followLinks: false).kind) == .directory
-    guard let id = try WALDirectory.id(in: path), !isLocal else { return path }
+    guard let id = try WALDirectory.readID(in: path), !isLocal else { return path }
     let linked = (try? Files.linkTarget(path + "/wal")).map(Files.directory(of:))
     guard let parent = values.text("wal-dir").isEmpty ? linked : values.text("wal-dir") else {
       throw .wal("", .flagMissing(data: path, log: nil))
     }
-    let found = try WALDirectory.id(in: parent)
+    let found = try WALDirectory.readID(in: parent)
     guard found == id else { throw .wal(parent, found == nil ? .logMissing(data: path) : .foreign) }
     return parent
   }
 
-  private mutating func check(
-    _ path: String, on disk: ReadOnlyDisk, _ encryption: Encryption
+  private mutating func checkDataDirectory(
+    _ path: String, on disk: ReadOnlyDisk, _ encryption: EncryptionAtRest
   ) throws(StartError) {
     let clusterIdentity = try checkIdentity(path, on: disk)
     var memberConfiguration = clusterIdentity.memberConfiguration
     memberConfiguration.encryption = encryption
-    let mark = (try? Files.read(path + "/applied")).flatMap(AppliedMark.latest(in:))
-    let check = DirectoryCheck(memberConfiguration, on: disk, mark: mark) {
+    let mark = (try? Files.read(path + "/applied")).flatMap(AppliedEntryMark.latest(in:))
+    let check = DirectoryCheckResult(memberConfiguration, on: disk, mark: mark) {
       StoreProcess.mapping(of: $0, in: path)
     }
     // The first release wrote no list of members.
     let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
-      let root = if case .log = error { disk.root(of: "wal") } else { path }
+      let root = if case .log = error { disk.rootDirectory(of: "wal") } else { path }
       report(error, in: root, isAlone: isAlone)
     }
     if Files.exists("\(path)/\(MemberRebuild.marker)") {
@@ -120,7 +120,7 @@ public struct Verification: Sendable {
     let rewrite = "Start the member to rewrite the file."
     switch stored {
     case .success(nil):
-      damage.append(StartError.text(of: .identityLost(remains: "checkpoint"), path))
+      damage.append(StartError.errorMessage(of: .identityLost(remains: "checkpoint"), path))
     case .failure(.corrupt) where fromPeersFile != nil:
       damage.append("\(path)/member is damaged. \(rewrite)")
     case .failure(let error): report(error, in: path, isAlone: false)
@@ -137,7 +137,7 @@ public struct Verification: Sendable {
   }
 
   private mutating func report(_ error: MemberError, in root: String, isAlone: Bool) {
-    let text = StartError.text(of: error, root)
+    let text = StartError.errorMessage(of: error, root)
     switch error {
     case .keyMissing, .disk, .log(.disk): return errors.append(text)
     default: break

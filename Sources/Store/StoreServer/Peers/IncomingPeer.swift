@@ -5,12 +5,12 @@ import Linux
 import Transport
 
 /// A connection from a peer, which sends a `PeerHello` and then frames.
-final class IncomingPeer: ChannelDelegate {
+final class IncomingPeerConnection: ChannelDelegate {
   /// The peer's ID, or nil until its hello is accepted.
   private(set) var peer: NodeID?
   private let connectionID: UInt64
   private unowned let transport: PeerTransport
-  private var reader = PeerWireReader()
+  private var reader = PeerFrameReader()
   private var payloads: [Bytes] = []
   private var timer: LoopTimer?
   private var channel: Channel?
@@ -41,14 +41,14 @@ final class IncomingPeer: ChannelDelegate {
 
   func received(_ bytes: Bytes, on channel: Channel) {
     payloads.removeAll(keepingCapacity: true)
-    do throws(PeerWireError) {
+    do throws(PeerFramingError) {
       try reader.receive(bytes, into: &payloads)
       for payload in payloads {
         guard channel.isOpen else { return }
         if let peer {
           transport.delegate?.peerReceived(payload, from: peer)
         } else {
-          handleHello(try PeerHello(decoding: payload), on: channel)
+          handleHello(try PeerHandshake(decoding: payload), on: channel)
         }
       }
     } catch {
@@ -59,20 +59,20 @@ final class IncomingPeer: ChannelDelegate {
     }
   }
 
-  private func handleHello(_ hello: PeerHello, on channel: Channel) {
+  private func handleHello(_ hello: PeerHandshake, on channel: Channel) {
     cancelTimer()
     let isMemberListQuery = hello.isMemberListQuery
     if isMemberListQuery, hello.cluster == transport.cluster {
       transport.onReplacementRequest(hello.from)
     }
-    let verdict = isMemberListQuery ? .accepted : transport.evaluate(hello, on: connectionID)
-    let response = PeerHello(
+    let verdict = isMemberListQuery ? .accepted : transport.evaluateHandshake(hello, on: connectionID)
+    let response = PeerHandshake(
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
-    PeerWire.write(response.encoded, into: &buffer)
+    PeerFraming.writeFrame(response.encoded, into: &buffer)
     // A member that was offline for long may know only members that have since been replaced.
     if isMemberListQuery || verdict == .otherMember {
-      PeerWire.write(transport.currentMemberList().encoded, into: &buffer)
+      PeerFraming.writeFrame(transport.currentMemberList().encoded, into: &buffer)
     }
     channel.write(&buffer)
     if isMemberListQuery { return channel.close() }
@@ -97,13 +97,13 @@ final class IncomingPeer: ChannelDelegate {
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     cancelTimer()
     if peer == nil, case .tls(let error) = reason, channel.hasReceived,
-      let message = transport.handshakeWarnings.admit(
+      let message = transport.handshakeWarnings.messageToLog(
         "failed to establish TLS on the peer port", at: transport.loop.now)
     {
       transport.logger.warn(message, ["address": channel.peerAddress, "error": "\(error)"])
     }
     self.channel = nil
-    transport.removeIncoming(connectionID)
+    transport.removeIncomingConnection(connectionID)
   }
 
   private func cancelTimer() {

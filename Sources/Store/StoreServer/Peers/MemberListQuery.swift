@@ -18,15 +18,15 @@ final class MemberListQuery: ChannelDelegate {
   }
 
   private let url: MemberURL
-  private let hello: PeerHello
+  private let hello: PeerHandshake
   private var channel: Channel?
-  private var reader = PeerWireReader()
+  private var reader = PeerFrameReader()
   private var payloads: [Bytes] = []
   private var reason = "the request timed out"
   private(set) var response: Response?
 
   /// Blocks while the host's name is looked up.
-  init(_ url: MemberURL, sending hello: PeerHello, _ settings: ChannelSettings, loop: EventLoop) {
+  init(_ url: MemberURL, sending hello: PeerHandshake, _ settings: ChannelSettings, loop: EventLoop) {
     (self.url, self.hello) = (url, hello)
     do {
       guard let address = try url.resolve() else { return }
@@ -47,14 +47,14 @@ final class MemberListQuery: ChannelDelegate {
 
   func opened(_ channel: Channel) {
     var buffer = ByteBuffer()
-    PeerWire.write(hello.encoded, into: &buffer)
+    PeerFraming.writeFrame(hello.encoded, into: &buffer)
     channel.write(&buffer)
   }
 
   func received(_ bytes: Bytes, on channel: Channel) {
     do {
       try reader.receive(bytes, into: &payloads)
-      guard let hello = try payloads.first.map(PeerHello.init(decoding:)) else { return }
+      guard let hello = try payloads.first.map(PeerHandshake.init(decoding:)) else { return }
       if hello.verdict != .accepted {
         reason = "the member runs an older Keelson version that cannot add members"
       } else if payloads.count > 1 {

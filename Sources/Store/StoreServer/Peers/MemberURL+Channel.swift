@@ -27,6 +27,6 @@ extension MemberURL {
   /// Returns the first address of the host. Blocks during a name lookup.
   func resolve() throws(ResolveError) -> SocketAddress? {
     if let literalAddress { return literalAddress }
-    return try Resolver.resolve(host, port: port).first
+    return try HostNameResolver.resolve(host, port: port).first
   }
 }

@@ -8,14 +8,14 @@ import Transport
 /// The outgoing connection to one peer, which is redialed whenever it closes.
 ///
 ///     waiting -> resolving -> dialing -> handshaking -> connected -> waiting ...
-final class OutgoingPeer: ChannelDelegate {
+final class OutgoingPeerConnection: ChannelDelegate {
   let peer: NodeID
   private var name: String
   private var urls: [MemberURL]
   private let workers: WorkerPool
   private unowned let transport: PeerTransport
   private var state = State.waiting(nil)
-  private var reader = PeerWireReader()
+  private var reader = PeerFrameReader()
   private var scratch = ByteBuffer()
   private var nextURL = 0
   private var delay = PeerTransport.TransportLimits.redialFirst
@@ -90,7 +90,7 @@ final class OutgoingPeer: ChannelDelegate {
       return
     }
     isDropping = false
-    PeerWire.writeHeader(of: frame, into: &scratch)
+    PeerFraming.writeHeader(of: frame, into: &scratch)
     channel.write(&scratch)
     for chunk in frame { channel.write(chunk) }
     // This member's disk watermark must be the first frame on a connection. The buffered frames
@@ -153,7 +153,7 @@ final class OutgoingPeer: ChannelDelegate {
     state = .resolving
     let (host, port) = (url.host, url.port)
     transport.loop.offload(to: workers) {
-      OutgoingPeer.resolve(host, port)
+      OutgoingPeerConnection.resolve(host, port)
     } completion: {
       [self] outcome in
       guard case .resolving = state else { return }
@@ -161,7 +161,7 @@ final class OutgoingPeer: ChannelDelegate {
       case .success(let addresses):
         // Try the preferred address first, and the next one at each further attempt.
         connect(to: addresses[max(0, nextURL - 1) / urls.count % addresses.count], url)
-      case .failure(let error): retry(because: "cannot resolve \(host): \(error)")
+      case .failure(let error): scheduleRedial(because: "cannot resolve \(host): \(error)")
       }
     }
   }
@@ -170,7 +170,7 @@ final class OutgoingPeer: ChannelDelegate {
     _ host: String, _ port: UInt16
   ) -> Result<[SocketAddress], ResolveError> {
     do throws(ResolveError) {
-      return .success(try Resolver.resolve(host, port: port))
+      return .success(try HostNameResolver.resolve(host, port: port))
     } catch {
       return .failure(error)
     }
@@ -182,11 +182,11 @@ final class OutgoingPeer: ChannelDelegate {
         at: address, transport.channelSettings, loop: transport.loop, delegate: self)
       state = .dialing(channel)
     } catch {
-      retry(because: "\(error)")
+      scheduleRedial(because: "\(error)")
     }
   }
 
-  private func retry(because reason: String) {
+  private func scheduleRedial(because reason: String) {
     logFailure(reason)
     buffered = nil
     let timer = transport.loop.schedule(after: delay) { [self] in
@@ -209,9 +209,9 @@ final class OutgoingPeer: ChannelDelegate {
   func opened(_ channel: Channel) {
     guard case .dialing = state else { return }
     state = .handshaking(channel)
-    reader = PeerWireReader()
-    let hello = PeerHello(cluster: transport.cluster, from: transport.local, to: peer)
-    PeerWire.write(hello.encoded, into: &scratch)
+    reader = PeerFrameReader()
+    let hello = PeerHandshake(cluster: transport.cluster, from: transport.local, to: peer)
+    PeerFraming.writeFrame(hello.encoded, into: &scratch)
     channel.write(&scratch)
     handshakeTimer = transport.loop.schedule(after: PeerTransport.TransportLimits.helloTimeout) {
       [self] in
@@ -229,7 +229,7 @@ final class OutgoingPeer: ChannelDelegate {
     do {
       try reader.receive(bytes, into: &payloads)
       guard let first = payloads.first else { return }
-      let response = try PeerHello(decoding: first)
+      let response = try PeerHandshake(decoding: first)
       handleHelloResponse(response, on: channel)
       // The member list is sent in one write with the response. If it arrives separately, the next
       // attempt gets it.
@@ -242,7 +242,7 @@ final class OutgoingPeer: ChannelDelegate {
     }
   }
 
-  private func handleHelloResponse(_ response: PeerHello, on channel: Channel) {
+  private func handleHelloResponse(_ response: PeerHandshake, on channel: Channel) {
     cancelHandshakeTimer()
     switch response.verdict {
     case .accepted:
@@ -290,8 +290,8 @@ final class OutgoingPeer: ChannelDelegate {
     cancelHandshakeTimer()
     switch state {
     case .waiting, .resolving, .closed: return
-    case .dialing: retry(because: "\(reason)")
-    case .handshaking: retry(because: lastFailureReason.isEmpty ? "\(reason)" : lastFailureReason)
+    case .dialing: scheduleRedial(because: "\(reason)")
+    case .handshaking: scheduleRedial(because: lastFailureReason.isEmpty ? "\(reason)" : lastFailureReason)
     case .connected:
       state = .waiting(nil)
       transport.logger.warn(

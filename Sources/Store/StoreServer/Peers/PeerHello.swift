@@ -3,7 +3,7 @@ import StoreServerCore
 
 /// The handshake message of a peer connection. The dialer sends its own ID and the one that it
 /// expects. The acceptor responds with its own ID, and accepts or rejects the connection.
-public struct PeerHello: Equatable, Sendable {
+public struct PeerHandshake: Equatable, Sendable {
   public enum Verdict: UInt16, Hashable, Sendable, CaseIterable {
     case accepted = 0
     /// The acceptor belongs to another cluster.
@@ -31,8 +31,8 @@ public struct PeerHello: Equatable, Sendable {
 
   /// Returns the hello of a process that is not a member yet, or that requests a replacement for
   /// its former member ID. The response is followed by the member list.
-  static func memberListQuery(replacing former: MemberIdentity?) -> PeerHello {
-    PeerHello(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
+  static func memberListQuery(replacing former: MemberIdentity?) -> PeerHandshake {
+    PeerHandshake(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
   }
 
   var isMemberListQuery: Bool { to == NodeID(0) }
@@ -54,29 +54,29 @@ public struct PeerHello: Equatable, Sendable {
     return buffer.take()
   }
 
-  public init(decoding payload: Bytes) throws(PeerWireError) {
+  public init(decoding payload: Bytes) throws(PeerFramingError) {
     guard payload.count == Self.encodedBytes else { throw .malformedHello }
     var reader = ByteReader(payload)
     do {
       guard try reader.readInteger(littleEndian: UInt64.self) == Self.magic else {
-        throw PeerWireError.badMagic
+        throw PeerFramingError.badMagic
       }
       let version = try reader.readInteger(littleEndian: UInt16.self)
-      guard version == Self.version else { throw PeerWireError.unknownVersion(version) }
+      guard version == Self.version else { throw PeerFramingError.unknownVersion(version) }
       let verdict = Verdict(rawValue: try reader.readInteger(littleEndian: UInt16.self))
-      guard let verdict else { throw PeerWireError.malformedHello }
+      guard let verdict else { throw PeerFramingError.malformedHello }
       self.verdict = verdict
       cluster = try reader.readInteger(littleEndian: UInt64.self)
       from = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       to = NodeID(try reader.readInteger(littleEndian: UInt64.self))
-    } catch let error as PeerWireError {
+    } catch let error as PeerFramingError {
       throw error
     } catch {
       throw .malformedHello
     }
   }
 
-  public func evaluate(
+  public func computeVerdict(
     by local: NodeID, of cluster: UInt64, members: [NodeID], removed: [NodeID] = []
   ) -> Verdict {
     if self.cluster != cluster { return .otherCluster }
@@ -86,7 +86,7 @@ public struct PeerHello: Equatable, Sendable {
   }
 }
 
-extension PeerHello.Verdict: CustomStringConvertible {
+extension PeerHandshake.Verdict: CustomStringConvertible {
   /// The verdict as the accepting member logs it.
   public var description: String {
     switch self {

@@ -3,7 +3,7 @@ import EventLoop
 
 /// The traffic metrics of each peer, with etcd's metric names.
 final class PeerMetrics {
-  struct Peer {
+  struct PeerCounters {
     let sentBytes: Counter
     let receivedBytes: Counter
     let sendFailures: Counter
@@ -11,15 +11,15 @@ final class PeerMetrics {
   }
 
   private let registry: MetricsRegistry
-  private var peers: [NodeID: Peer] = [:]
+  private var peers: [NodeID: PeerCounters] = [:]
 
   init(_ registry: MetricsRegistry) {
     self.registry = registry
   }
 
-  subscript(id: NodeID) -> Peer {
+  subscript(id: NodeID) -> PeerCounters {
     if let existing = peers[id] { return existing }
-    let metrics = Peer(
+    let metrics = PeerCounters(
       sentBytes: registry.counter(
         "etcd_network_peer_sent_bytes_total", help: "Total number of bytes sent to a peer.",
         labels: ["To": id.description]),

@@ -39,10 +39,10 @@ package final class PeerTransport: Network {
   private let workers: WorkerPool
   private var removedMembers: [NodeID] = []
   private let acceptSettings: ChannelSettings
-  private var outgoing: [NodeID: OutgoingPeer] = [:]
+  private var outgoing: [NodeID: OutgoingPeerConnection] = [:]
   private var listeners: [TCPListener] = []
   /// The accepted connections by ID, including those that have not sent a hello.
-  private var incoming: [UInt64: IncomingPeer] = [:]
+  private var incoming: [UInt64: IncomingPeerConnection] = [:]
   private var nextIncoming: UInt64 = 1
   private(set) weak var delegate: (any PeerTransportDelegate)?
   private var stallTimer: RepeatingTimer?
@@ -74,12 +74,12 @@ package final class PeerTransport: Network {
     cluster = configuration.cluster.id
     initialCluster = configuration.cluster
     self.workers = workers
-    (channelSettings, acceptSettings) = try Self.settings(configuration, workers)
+    (channelSettings, acceptSettings) = try Self.makeChannelSettings(configuration, workers)
     updatePeers(to: configuration.cluster.memberList.members)
   }
 
   /// Returns the settings of the connections that a member dials, and of those that it accepts.
-  static func settings(
+  static func makeChannelSettings(
     _ configuration: StoreConfiguration, _ workers: WorkerPool
   ) throws(CryptoError) -> (dial: ChannelSettings, accept: ChannelSettings) {
     var dial = ChannelSettings(workers: workers)
@@ -106,7 +106,7 @@ package final class PeerTransport: Network {
   }
 
   /// Dials added members and disconnects from removed ones.
-  func update(_ peers: Peers) {
+  func update(_ peers: PeerSet) {
     removedMembers = peers.removed
     updatePeers(to: peers.members)
   }
@@ -124,7 +124,7 @@ package final class PeerTransport: Network {
         existing.update(name: name, urls: urls(of: member))
         continue
       }
-      outgoing[id] = OutgoingPeer(
+      outgoing[id] = OutgoingPeerConnection(
         id, name: name, urls: urls(of: member), workers: workers, transport: self)
       if stallTimer != nil { outgoing[id]?.dial() }
     }
@@ -133,7 +133,7 @@ package final class PeerTransport: Network {
   /// Returns a member's URLs, followed by those that the flags give for its name. This lets members
   /// find each other when all have moved and cannot commit their new addresses.
   private func urls(of member: Member) -> [MemberURL] {
-    let listed = MemberURL.all(of: member)
+    let listed = MemberURL.peerURLs(of: member)
     let flags = initialCluster.member(named: member.name)?.peerURLs ?? []
     return listed + flags.filter { !listed.contains($0) }
   }
@@ -190,7 +190,7 @@ package final class PeerTransport: Network {
     let connectionID = nextIncoming
     nextIncoming += 1
     do {
-      let peer = IncomingPeer(connectionID, transport: self)
+      let peer = IncomingPeerConnection(connectionID, transport: self)
       try peer.open(socket, from: address, settings: settings)
       incoming[connectionID] = peer
     } catch {
@@ -202,8 +202,8 @@ package final class PeerTransport: Network {
 
   /// Returns the verdict on a hello. Closes an accepted peer's older connection, which must be dead
   /// if the peer dials again.
-  func evaluate(_ hello: PeerHello, on connectionID: UInt64) -> PeerHello.Verdict {
-    let verdict = hello.evaluate(
+  func evaluateHandshake(_ hello: PeerHandshake, on connectionID: UInt64) -> PeerHandshake.Verdict {
+    let verdict = hello.computeVerdict(
       by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)
     if verdict == .accepted {
       for (other, peer) in incoming where other != connectionID && peer.peer == hello.from {
@@ -214,7 +214,7 @@ package final class PeerTransport: Network {
     return verdict
   }
 
-  func removeIncoming(_ connectionID: UInt64) {
+  func removeIncomingConnection(_ connectionID: UInt64) {
     incoming[connectionID] = nil
   }
 }

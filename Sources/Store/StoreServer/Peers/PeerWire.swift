@@ -6,12 +6,12 @@ import StoreServerCore
 /// Each frame is its payload's length (4 bytes), the payload's CRC32C (4 bytes) and the payload.
 /// The first payload in each direction is a `PeerHello`. TCP's checksum misses one error in 65,536,
 /// so every frame has its own; integers are little-endian.
-public enum PeerWire {
+public enum PeerFraming {
   public static let headerBytes = 8
   /// The maximum payload size. A larger length is rejected before any payload is buffered.
   public static let payloadBytesMax = MemberLimits.requestBytesCeiling + (2 << 20)
 
-  public static func write(_ payload: Bytes, into buffer: inout ByteBuffer) {
+  public static func writeFrame(_ payload: Bytes, into buffer: inout ByteBuffer) {
     buffer.reserve(headerBytes + payload.count)
     writeHeader(of: [payload], into: &buffer)
     buffer.write(payload)
@@ -29,7 +29,7 @@ public enum PeerWire {
 }
 
 /// A protocol violation by a peer. It closes the connection, but does not stop the member.
-public enum PeerWireError: Error, Equatable, Sendable {
+public enum PeerFramingError: Error, Equatable, Sendable {
   case tooLong(bytes: Int)
   case checksumMismatch(expected: UInt32, actual: UInt32)
   case badMagic
@@ -38,7 +38,7 @@ public enum PeerWireError: Error, Equatable, Sendable {
 }
 
 /// Splits a byte stream into frames.
-public struct PeerWireReader: Sendable {
+public struct PeerFrameReader: Sendable {
   private var partial = ByteBuffer()
 
   public init() {}
@@ -50,41 +50,41 @@ public struct PeerWireReader: Sendable {
   /// entirely within `bytes` is not copied.
   public mutating func receive(
     _ bytes: Bytes, into payloads: inout [Bytes]
-  ) throws(PeerWireError) {
+  ) throws(PeerFramingError) {
     var input = bytes
     if !partial.isEmpty {
-      fill(upTo: PeerWire.headerBytes, from: &input)
-      guard partial.count >= PeerWire.headerBytes else { return }
-      let length = try Self.length(header: partial.bytes)
-      fill(upTo: PeerWire.headerBytes + length, from: &input)
-      guard partial.count == PeerWire.headerBytes + length else { return }
-      payloads.append(try Self.payload(of: partial.take()))
+      fillPartialFrame(upTo: PeerFraming.headerBytes, from: &input)
+      guard partial.count >= PeerFraming.headerBytes else { return }
+      let length = try Self.payloadLength(header: partial.bytes)
+      fillPartialFrame(upTo: PeerFraming.headerBytes + length, from: &input)
+      guard partial.count == PeerFraming.headerBytes + length else { return }
+      payloads.append(try Self.verifiedPayload(of: partial.take()))
     }
-    while input.count >= PeerWire.headerBytes {
-      let frameLength = PeerWire.headerBytes + (try Self.length(header: input))
+    while input.count >= PeerFraming.headerBytes {
+      let frameLength = PeerFraming.headerBytes + (try Self.payloadLength(header: input))
       guard input.count >= frameLength else { break }
-      payloads.append(try Self.payload(of: input[0..<frameLength]))
+      payloads.append(try Self.verifiedPayload(of: input[0..<frameLength]))
       input = input.dropFirst(frameLength)
     }
     partial.write(input)
   }
 
-  private mutating func fill(upTo count: Int, from input: inout Bytes) {
+  private mutating func fillPartialFrame(upTo count: Int, from input: inout Bytes) {
     let missing = min(count - partial.count, input.count)
     guard missing > 0 else { return }
     partial.write(input.prefix(missing))
     input = input.dropFirst(missing)
   }
 
-  private static func length(header: Bytes) throws(PeerWireError) -> Int {
-    let length = Int(integer(header, at: 0))
-    guard length <= PeerWire.payloadBytesMax else { throw .tooLong(bytes: length) }
+  private static func payloadLength(header: Bytes) throws(PeerFramingError) -> Int {
+    let length = Int(littleEndianInteger(header, at: 0))
+    guard length <= PeerFraming.payloadBytesMax else { throw .tooLong(bytes: length) }
     return length
   }
 
-  private static func payload(of frame: Bytes) throws(PeerWireError) -> Bytes {
-    let payload = frame.dropFirst(PeerWire.headerBytes)
-    let expected = integer(frame, at: 4)
+  private static func verifiedPayload(of frame: Bytes) throws(PeerFramingError) -> Bytes {
+    let payload = frame.dropFirst(PeerFraming.headerBytes)
+    let expected = littleEndianInteger(frame, at: 4)
     var checksum = CRC32C()
     checksum.update(payload)
     guard checksum.value == expected else {
@@ -93,12 +93,12 @@ public struct PeerWireReader: Sendable {
     return payload
   }
 
-  private static func integer(_ bytes: Bytes, at offset: Int) -> UInt32 {
+  private static func littleEndianInteger(_ bytes: Bytes, at offset: Int) -> UInt32 {
     (0..<4).reduce(0) { $0 | UInt32(bytes[offset + $1]) << (8 * UInt32($1)) }
   }
 }
 
-extension PeerWireError: CustomStringConvertible {
+extension PeerFramingError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .tooLong(let bytes):

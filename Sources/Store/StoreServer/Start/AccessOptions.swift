@@ -21,7 +21,7 @@ struct AccessOptions {
       "certificate-roles", "cors", "host-whitelist",
     ]
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     for side in ["client", "peer"] {
       flags.declare(
         "\(side)-crl-file", .text,
@@ -39,42 +39,42 @@ struct AccessOptions {
   }
 
   /// Returns the value of one of `allFlags`; empty if it is unset or false.
-  func text(_ flag: String) -> String {
+  func flagValue(_ flag: String) -> String {
     guard flag.hasSuffix(bytes: "cert-auth") else { return values.text(flag) }
     return values.boolean(flag) ? "true" : ""
   }
 
-  func isSet(_ flag: String) -> Bool { !text(flag).isEmpty }
+  func isSet(_ flag: String) -> Bool { !flagValue(flag).isEmpty }
 
   /// Returns a flag's name as the user wrote it.
-  func spelling(_ flag: String) -> String {
+  func flagNameAsGiven(_ flag: String) -> String {
     if case .environment(let variable)? = values.source(of: flag) { variable } else { "--\(flag)" }
   }
 
-  func list(_ flag: String) throws(ConfigurationError) -> [String] {
-    let items = text(flag).split(byte: ",").map(String.init)
-    if items.isEmpty, isSet(flag) { throw .unusable(spelling(flag), reason: "the list is empty") }
+  func listFlagValue(_ flag: String) throws(ConfigurationError) -> [String] {
+    let items = flagValue(flag).split(byte: ",").map(String.init)
+    if items.isEmpty, isSet(flag) { throw .unusable(flagNameAsGiven(flag), reason: "the list is empty") }
     return items
   }
 
   /// Returns the policy of the port whose flags begin with `prefix`.
-  func policy(prefix: String) throws(ConfigurationError) -> TLSPolicy {
+  func tlsPolicy(prefix: String) throws(ConfigurationError) -> TLSPolicy {
     let side = prefix == "peer-" ? "peer" : "client"
     var policy = TLSPolicy()
-    policy.versionMin = try version("tls-min-version") ?? policy.versionMin
-    policy.versionMax = try version("tls-max-version") ?? policy.versionMax
-    policy.cipherSuites = try list("cipher-suites")
-    if isSet("\(side)-crl-file") { policy.revocationFile = text("\(side)-crl-file") }
-    if prefix != "node-" { policy.allowedHosts = try list("\(side)-cert-allowed-hostname") }
+    policy.versionMin = try parseTLSVersion("tls-min-version") ?? policy.versionMin
+    policy.versionMax = try parseTLSVersion("tls-max-version") ?? policy.versionMax
+    policy.cipherSuites = try listFlagValue("cipher-suites")
+    if isSet("\(side)-crl-file") { policy.revocationFile = flagValue("\(side)-crl-file") }
+    if prefix != "node-" { policy.allowedHosts = try listFlagValue("\(side)-cert-allowed-hostname") }
     return policy
   }
 
-  private func version(_ flag: String) throws(ConfigurationError) -> TLSPolicy.Version? {
-    switch text(flag) {
+  private func parseTLSVersion(_ flag: String) throws(ConfigurationError) -> TLSPolicy.Version? {
+    switch flagValue(flag) {
     case "": return nil
     case "TLS1.2": return .tls12
     case "TLS1.3": return .tls13
-    default: throw .unusable(spelling(flag), reason: "expected TLS1.2 or TLS1.3")
+    default: throw .unusable(flagNameAsGiven(flag), reason: "expected TLS1.2 or TLS1.3")
     }
   }
 
@@ -97,9 +97,9 @@ struct AccessOptions {
           url.socketPath != nil || url.host == "localhost"
           || SocketHost(url.host)?.isLoopback == true
         guard isLocal, isDefault || urls.contains(where: \.isSecure) else {
-          throw .unusable(spelling(flag), reason: "\(reason); use https, or remove this setting")
+          throw .unusable(flagNameAsGiven(flag), reason: "\(reason); use https, or remove this setting")
         }
-        warnings.append("\(reason), although \(spelling(flag)) is set")
+        warnings.append("\(reason), although \(flagNameAsGiven(flag)) is set")
       }
     }
     return warnings

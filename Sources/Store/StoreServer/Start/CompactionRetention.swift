@@ -6,19 +6,19 @@ import StoreServerCore
 /// As in etcd, a bare number means hours or revisions, depending on the mode. Any other value is a
 /// Go duration, and zero disables compaction. Unlike etcd, which would read `5m` as 300,000,000,000
 /// revisions, this rejects a duration in mode `revision`, and negative values.
-enum CompactionRetention {
-  static func policy(
+enum CompactionRetentionParser {
+  static func parsePolicy(
     mode: String, retention text: String
   ) throws(ConfigurationError) -> AutoCompactionPolicy {
     switch mode {
-    case "periodic": text.isEmpty ? .off : try periodic(text)
-    case "revision": text.isEmpty ? .off : try revisions(text)
+    case "periodic": text.isEmpty ? .off : try parsePeriodicPolicy(text)
+    case "revision": text.isEmpty ? .off : try parseRevisionPolicy(text)
     case "": throw .compactionModeUndefined
     default: throw .unknownCompactionMode(mode)
     }
   }
 
-  private static func periodic(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
+  private static func parsePeriodicPolicy(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
     let retention: Duration
     if let hours = Int64(text), hours >= 0 {
       guard let duration = Duration(goText: "\(hours)h") else {
@@ -28,22 +28,22 @@ enum CompactionRetention {
     } else if let duration = Duration(goText: text) {
       retention = duration
     } else {
-      throw .compactionRetention(parseError(in: text))
+      throw .compactionRetention(durationParseError(in: text))
     }
     guard retention >= .zero else { throw .compactionRetention(.negative(text)) }
     return retention == .zero ? .off : .periodic(retention: retention)
   }
 
-  private static func revisions(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
+  private static func parseRevisionPolicy(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
     guard let count = Int64(text), count >= 0 else {
       let isDuration = Duration(goText: text) != nil
-      throw .compactionRetention(isDuration ? .notRevisions(text) : parseError(in: text))
+      throw .compactionRetention(isDuration ? .notRevisions(text) : durationParseError(in: text))
     }
     return count == 0 ? .off : .revisions(count)
   }
 
   /// Returns the error that Go's time.ParseDuration reports for an invalid duration.
-  private static func parseError(in text: String) -> ConfigurationError.RetentionError {
+  private static func durationParseError(in text: String) -> ConfigurationError.RetentionError {
     var rest = Substring(text)
     if let first = rest.first, first == "-" || first == "+" { rest = rest.dropFirst() }
     while let first = rest.first, isDigit(first) || first == "." {

@@ -49,7 +49,7 @@ extension MemberURL {
   }
 
   /// Parses a comma-separated list of URLs, and sorts it by text as etcd does.
-  static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
+  static func parseList(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     var urls: [MemberURL] = []
     for part in text.split(byte: ",", omittingEmptySubsequences: false) {
       urls.append(try MemberURL(flag: String(part)))

@@ -36,34 +36,34 @@ public enum EtcdOptions {
   /// environment, except for the settings that restrict access or encrypt data.
   ///
   /// - Throws: `FlagError` or `ConfigurationError`.
-  public static func configuration(
+  public static func parseConfiguration(
     _ arguments: [String], environment: [String: String]
   ) throws -> StoreConfiguration {
     let given = try StoreConfiguration.flags.parse(arguments, environment: environment)
     let path = given.text("config-file")
-    var configuration = try StoreConfiguration(path.isEmpty ? given : values(in: path, and: given))
+    var configuration = try StoreConfiguration(path.isEmpty ? given : readFlagValues(in: path, and: given))
     let honored = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
     for flag in StoreConfiguration.flags.flags.map(\.name)
     where !path.isEmpty && given.isGiven(flag) && !honored.contains(flag) {
-      let setting = AccessOptions(values: given).spelling(flag)
+      let setting = AccessOptions(values: given).flagNameAsGiven(flag)
       configuration.warnings.append("\(setting) is ignored because --config-file is set")
     }
-    configuration.warnings += EtcdVariables.check(environment)
+    configuration.warnings += EtcdEnvironmentCheck.unknownVariableWarnings(environment)
     return configuration
   }
 
-  private static func values(in path: String, and given: FlagValues) throws -> FlagValues {
+  private static func readFlagValues(in path: String, and given: FlagValues) throws -> FlagValues {
     do {
-      var arguments = try self.arguments(in: Files.read(path))
+      var arguments = try self.commandLineArguments(in: Files.read(path))
       let file = AccessOptions(values: try StoreConfiguration.flags.parse(arguments))
       let outside = AccessOptions(values: given)
       for flag in AccessOptions.allFlags where outside.isSet(flag) {
-        guard !file.isSet(flag) || file.text(flag).hasBytes(of: outside.text(flag)) else {
+        guard !file.isSet(flag) || file.flagValue(flag).hasSameBytes(of: outside.flagValue(flag)) else {
           throw ConfigurationError.unusable(
-            outside.spelling(flag),
+            outside.flagNameAsGiven(flag),
             reason: "the configuration file sets a different value; remove one of the two settings")
         }
-        arguments.append("--\(flag)=\(outside.text(flag))")
+        arguments.append("--\(flag)=\(outside.flagValue(flag))")
       }
       let key = "encryption-key-file"
       if given.isGiven(key) { arguments.append("--\(key)=\(given.text(key))") }
@@ -74,28 +74,28 @@ public enum EtcdOptions {
   }
 
   /// Converts a configuration file to command-line arguments.
-  static func arguments(in text: Bytes) throws -> [String] {
-    let documents = try YAMLDocument.documents(in: YAMLEncoding.utf8(text)).map(\.value)
+  static func commandLineArguments(in text: Bytes) throws -> [String] {
+    let documents = try YAMLDocument.documents(in: YAMLEncoding.convertToUTF8(text)).map(\.value)
       .filter { $0 != .null }
     guard let document = documents.first else { return [] }
     guard documents.count == 1, let object = document.object else {
       throw ConfigurationError.noMapping
     }
     return try object.members.flatMap { member -> [String] in
-      guard let prefix = sections[member.name] else { return flag(member.name, member.value) }
+      guard let prefix = sections[member.name] else { return argumentsForKey(member.name, member.value) }
       guard member.value == .null || member.value.object != nil else {
         throw ConfigurationError.unusable(member.name, reason: "expected a mapping")
       }
       return (member.value.object?.members ?? []).flatMap { entry -> [String] in
         let name = prefix + entry.name
-        return flag(renamedKeys[name] ?? name, entry.value)
+        return argumentsForKey(renamedKeys[name] ?? name, entry.value)
       }
     }
   }
 
   /// Converts one key to a flag. An empty value is skipped, and so is `false` or `off` for a key
   /// that is not a boolean flag, even an unknown one.
-  private static func flag(_ name: String, _ value: JSONValue) -> [String] {
+  private static func argumentsForKey(_ name: String, _ value: JSONValue) -> [String] {
     let text = (value.array ?? [value]).map { $0.string ?? $0.text() }.joined(separator: ",")
     let kind = StoreConfiguration.flags.flags.first { $0.name == name }?.kind
     if ["false", "off"].contains(text) { return kind == .boolean ? ["--\(name)=false"] : [] }

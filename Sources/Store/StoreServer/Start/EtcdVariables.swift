@@ -1,9 +1,9 @@
 import Base
 
 /// The check of `ETCD_*` environment variables that match no flag of this store.
-enum EtcdVariables {
+enum EtcdEnvironmentCheck {
   /// Returns a warning for each such variable. It leaves out the value, which may be a password.
-  static func check(_ environment: [String: String]) -> [String] {
+  static func unknownVariableWarnings(_ environment: [String: String]) -> [String] {
     let flags = StoreConfiguration.flags
     let known = Set(flags.flags.flatMap { flags.environmentNames(of: $0.name) })
     var warnings: [String] = []

@@ -10,12 +10,12 @@ import Transport
 ///
 /// A flag that is left in a service file would remove all newly added members at the next start.
 /// The file `rescued` therefore disables the flag until the member starts once without it.
-enum ForceNewCluster {
+enum ForceNewClusterOperation {
   static let marker = "rescued"
   private static let queryTimeout = Duration.seconds(2)
 
   /// Returns whether `--force-new-cluster` takes effect at this start.
-  static func isDue(_ configuration: StoreConfiguration) -> Bool {
+  static func shouldRun(_ configuration: StoreConfiguration) -> Bool {
     configuration.forcesNewCluster && !Files.exists("\(configuration.dataDirectory)/\(marker)")
   }
 
@@ -25,10 +25,10 @@ enum ForceNewCluster {
     _ configuration: StoreConfiguration, _ settings: ChannelSettings, loop: EventLoop
   ) throws(StartError) {
     let directory = configuration.dataDirectory
-    guard isDue(configuration), Files.exists(directory + "/member") else { return }
+    guard shouldRun(configuration), Files.exists(directory + "/member") else { return }
     let ownIdentity =
       try ClusterIdentity.read(in: directory) ?? ClusterIdentity(bootstrapping: configuration)
-    let known = ownIdentity.memberList.members.flatMap(MemberURL.all(of:))
+    let known = ownIdentity.memberList.members.flatMap(MemberURL.peerURLs(of:))
     let urls = Set(known + configuration.cluster.members.flatMap(\.peerURLs))
     let queries = urls.subtracting(configuration.local.peerURLs).sorted().map {
       MemberListQuery($0, sending: .memberListQuery(replacing: nil), settings, loop: loop)
@@ -56,7 +56,7 @@ enum ForceNewCluster {
     switch (isRequested, Files.exists(marker)) {
     case (false, false): return nil
     case (false, true):
-      try modify(directory) { () throws(Errno) in try Files.remove(marker) }
+      try wrappingDirectoryError(directory) { () throws(Errno) in try Files.remove(marker) }
       return nil
     case (true, true):
       logger.warn(
@@ -70,7 +70,7 @@ enum ForceNewCluster {
       } catch {
         throw .member(error, directory: directory)
       }
-      try modify(directory) { () throws(Errno) in try Files.replace(marker, with: Bytes()) }
+      try wrappingDirectoryError(directory) { () throws(Errno) in try Files.replace(marker, with: Bytes()) }
       logger.warn(
         memberList == nil
           ? "this member is already a single-member cluster"
@@ -79,7 +79,7 @@ enum ForceNewCluster {
     }
   }
 
-  private static func modify(_ directory: String, _ body: () throws(Errno) -> Void)
+  private static func wrappingDirectoryError(_ directory: String, _ body: () throws(Errno) -> Void)
     throws(StartError)
   {
     do {

@@ -19,7 +19,7 @@ struct GeneratedCertificate: Equatable, Sendable {
   }
 
   /// Writes new files, unless the existing ones are valid for all hosts.
-  func ensure(_ logger: Logger) throws(StartError) {
+  func generateIfNeeded(_ logger: Logger) throws(StartError) {
     guard (try? isUsable()) != true else { return }
     let (certificate, key): (Bytes, Bytes)
     do {

@@ -71,16 +71,16 @@ public struct InitialCluster: Equatable, Sendable {
   }
 
   private static func memberID(_ sorted: [MemberURL], token: String) -> NodeID {
-    NodeID(leadingInteger(of: Bytes(sorted.map(\.text).joined() + token)))
+    NodeID(sha1PrefixInteger(of: Bytes(sorted.map(\.text).joined() + token)))
   }
 
   private static func clusterID(_ sorted: [NodeID]) -> UInt64 {
     var buffer = ByteBuffer()
     for id in sorted { buffer.write(bigEndian: id.value) }
-    return leadingInteger(of: buffer.take())
+    return sha1PrefixInteger(of: buffer.take())
   }
 
-  private static func leadingInteger(of bytes: Bytes) -> UInt64 {
+  private static func sha1PrefixInteger(of bytes: Bytes) -> UInt64 {
     let digest = Digest.hash(bytes, .sha1)
     return (0..<8).reduce(0) { $0 << 8 | UInt64(digest[$1]) }
   }

@@ -18,8 +18,8 @@ package enum KeyFile {
   }
 
   /// Reads the keys. An empty path means no encryption.
-  static func read(_ path: String) throws(StartError) -> Encryption {
-    guard !path.isEmpty else { return Encryption() }
+  static func read(_ path: String) throws(StartError) -> EncryptionAtRest {
+    guard !path.isEmpty else { return EncryptionAtRest() }
     let content: Bytes
     do {
       content = try Files.read(path)
@@ -27,15 +27,15 @@ package enum KeyFile {
       throw .keyFile(path, .unreadable(error))
     }
     do {
-      return try encryption(in: content)
+      return try parseEncryptionKeys(in: content)
     } catch {
       throw .keyFile(path, error)
     }
   }
 
-  static func encryption(in content: Bytes) throws(Failure) -> Encryption {
+  static func parseEncryptionKeys(in content: Bytes) throws(Failure) -> EncryptionAtRest {
     var keys: [SymmetricKey?] = []
-    let lines = text(of: content).split(
+    let lines = decodeText(of: content).split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (index, line) in lines.enumerated() {
       let word = String(line.prefix { $0 != "#" }.filter { !$0.isWhitespace })
@@ -45,12 +45,12 @@ package enum KeyFile {
       keys.append(key.first)
     }
     guard let current = keys.first else { throw .empty }
-    return Encryption(current: current, previous: keys.dropFirst().compactMap { $0 })
+    return EncryptionAtRest(current: current, previous: keys.dropFirst().compactMap { $0 })
   }
 
   /// Decodes the file. Windows editors may write a byte order mark or UTF-16.
-  private static func text(of content: Bytes) -> String {
-    (try? String(YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
+  private static func decodeText(of content: Bytes) -> String {
+    (try? String(YAMLEncoding.convertToUTF8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
   }
 }
 

@@ -6,7 +6,7 @@ import StoreServerCore
 import Transport
 
 /// Opens the sockets of a member's listen URLs, and removes its Unix socket files at the end.
-final class Listeners {
+final class MemberListeners {
   private let configuration: StoreConfiguration
   /// The inodes of the socket files that this process has created, by path.
   private var socketFiles: [String: UInt64] = [:]
@@ -19,8 +19,8 @@ final class Listeners {
   }
 
   func open(for clients: ClientPort, _ workers: WorkerPool) throws(StartError) {
-    let (plain, secure) = (ChannelSettings(), try settings(of: configuration.clientTLS, workers))
-    var forNodes = try settings(of: configuration.nodeTLS, workers)
+    let (plain, secure) = (ChannelSettings(), try channelSettings(of: configuration.clientTLS, workers))
+    var forNodes = try channelSettings(of: configuration.nodeTLS, workers)
     forNodes.peerOrganizations = [Self.nodeRole]
     let ports =
       configuration.listenClientURLs.map { ($0, $0.isSecure ? secure : plain) }
@@ -28,7 +28,7 @@ final class Listeners {
     for (url, settings) in ports {
       let (address, families) = try listenAddress(of: url)
       do {
-        try clients.listen(on: open(url, address, families), at: address.host, settings: settings)
+        try clients.listen(on: openListeningSocket(url, address, families), at: address.host, settings: settings)
       } catch {
         throw .cannotListen(url.text, error)
       }
@@ -37,7 +37,7 @@ final class Listeners {
       let (address, families) = try listenAddress(of: url)
       do {
         try clients.listenForMetrics(
-          on: open(url, address, families), at: address.host,
+          on: openListeningSocket(url, address, families), at: address.host,
           settings: url.isSecure ? secure : plain)
       } catch {
         throw .cannotListen(url.text, error)
@@ -49,7 +49,7 @@ final class Listeners {
     for url in configuration.listenPeerURLs {
       let (address, families) = try listenAddress(of: url)
       do {
-        try peers.accept(from: open(url, address, families), at: url)
+        try peers.accept(from: openListeningSocket(url, address, families), at: url)
       } catch {
         throw .cannotListen(url.text, error)
       }
@@ -64,20 +64,20 @@ final class Listeners {
     }
   }
 
-  private func open(
+  private func openListeningSocket(
     _ url: MemberURL, _ address: SocketAddress, _ families: ListeningFamilies
   ) throws(Errno) -> Socket {
     guard let path = url.socketPath else { return try .listen(on: address, families: families) }
     if Files.exists(path) {
       guard try Files.status(path).kind == .socket else { throw .exists }
-      guard try Self.isStale(path) else { throw .addressInUse }
+      guard try Self.isStaleSocketFile(path) else { throw .addressInUse }
     }
     let socket = try Socket.listen(atPath: path)
     socketFiles[path] = try Files.status(path).inode
     return socket
   }
 
-  private static func isStale(_ path: String) throws(Errno) -> Bool {
+  private static func isStaleSocketFile(_ path: String) throws(Errno) -> Bool {
     do throws(Errno) {
       _ = try Socket.connect(toPath: path)
       return false
@@ -87,7 +87,7 @@ final class Listeners {
     }
   }
 
-  private func settings(
+  private func channelSettings(
     of files: StoreConfiguration.TLSFiles?, _ workers: WorkerPool
   ) throws(StartError) -> ChannelSettings {
     guard let files else { return ChannelSettings(workers: workers) }
@@ -109,6 +109,6 @@ final class Listeners {
       configuration.listenClientURLs, configuration.listenMetricsURLs,
       configuration.listenPeerURLs, configuration.listenNodeURLs,
     ]
-    return (address, address.families(beside: all.joined().compactMap { try? $0.resolve() }))
+    return (address, address.listeningFamilies(beside: all.joined().compactMap { try? $0.resolve() }))
   }
 }

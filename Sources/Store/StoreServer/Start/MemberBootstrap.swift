@@ -20,12 +20,12 @@ struct MemberBootstrap {
   private static let retryInterval = Duration.milliseconds(200)
 
   /// Queries the other members and returns this member's identity. Blocks while it runs `loop`.
-  func decide(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity {
+  func determineIdentity(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity {
     let urls = peerURLs
     guard mayBootstrap || predecessor != nil || !urls.isEmpty else {
       throw .noExistingData(configuration.dataDirectory)
     }
-    let hello = PeerHello.memberListQuery(replacing: predecessor?.identity)
+    let hello = PeerHandshake.memberListQuery(replacing: predecessor?.identity)
     let deadline = Machine.now() + Self.joinTimeout
     while true {
       let queries = urls.map { MemberListQuery($0, sending: hello, settings, loop: loop) }
@@ -33,7 +33,7 @@ struct MemberBootstrap {
       _ = loop.run(atMost: timeout) { queries.allSatisfy(\.isFinished) }
       for query in queries { query.cancel() }
       let responses = queries.compactMap(\.response)
-      if let clusterIdentity = try decide(by: responses) { return clusterIdentity }
+      if let clusterIdentity = try determineIdentity(by: responses) { return clusterIdentity }
       guard Machine.now() < deadline else {
         guard predecessor == nil else { throw .notReplaced(configuration.dataDirectory) }
         let ownURLs = configuration.local.peerURLs.map(\.text).joined(separator: ",")
@@ -48,12 +48,12 @@ struct MemberBootstrap {
 
   private var peerURLs: [MemberURL] {
     let configured = configuration.cluster.members.flatMap(\.peerURLs)
-    let stored = (predecessor?.memberList.members ?? []).flatMap(MemberURL.all(of:))
+    let stored = (predecessor?.memberList.members ?? []).flatMap(MemberURL.peerURLs(of:))
     return Set(configured + stored).subtracting(configuration.local.peerURLs).sorted()
   }
 
   /// Returns this member's identity, or nil if it has not been added to the cluster yet.
-  func decide(by responses: [MemberListQuery.Response]) throws(StartError) -> ClusterIdentity? {
+  func determineIdentity(by responses: [MemberListQuery.Response]) throws(StartError) -> ClusterIdentity? {
     let initial = ClusterIdentity(bootstrapping: configuration)
     // With the same URLs, a different token bootstraps a different cluster.
     let relevant = responses.filter { response in

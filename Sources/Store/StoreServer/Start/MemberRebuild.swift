@@ -21,7 +21,7 @@ struct MemberRebuild {
 
   /// Returns the member's new identity, or nil if no rebuild is needed. Blocks while it runs `loop`
   /// to query the other members.
-  func run(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity? {
+  func rebuildIfNeeded(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity? {
     guard let oldIdentity = try ClusterIdentity.read(in: directory, named: Self.marker) else {
       return nil
     }
@@ -29,16 +29,16 @@ struct MemberRebuild {
     defer { extendLifetime(lock) }
     var newIdentity: ClusterIdentity?
     // With `--force-new-cluster`, keep the data: even outdated data is better than none.
-    if !ForceNewCluster.isDue(configuration) {
+    if !ForceNewClusterOperation.shouldRun(configuration) {
       logger.warn(
         "cannot use this member's existing data (outdated or damaged); requesting a new "
           + "member ID to rejoin the cluster and copy the data from the other members")
       let bootstrap = MemberBootstrap(configuration: configuration, predecessor: oldIdentity)
-      newIdentity = try bootstrap.decide(settings, loop: loop)
+      newIdentity = try bootstrap.determineIdentity(settings, loop: loop)
     }
     do throws(Errno) {
       if newIdentity != nil,
-        let archivePath = try OldDataArchive.archive(
+        let archivePath = try OldDataArchive.archiveFiles(
           in: directory, before: "rebuild", keeping: Self.marker)
       {
         logger.warn(

@@ -89,20 +89,20 @@ extension StartError {
         + "changed."
     case .peersDamaged(let path): "\(path) is damaged. " + Self.lostMemberAdvice
     case .damagedWithoutPeers(let error, let directory):
-      Self.text(of: error, directory) + Self.adviceWithoutPeers(for: error)
+      Self.errorMessage(of: error, directory) + Self.adviceWithoutPeers(for: error)
     case .damagedAndRemoved(let path):
       "this member was removed from the cluster. To join again, empty the data directory \(path)."
     case .roles(let path, let error): "--certificate-roles \(path): \(error)"
     case .rolesInvalid(let path, let error):
       "--certificate-roles \(path) is not a valid certificate roles file: \(error)"
     case .keyFile(let path, let fault): "--encryption-key-file \(path): \(fault)"
-    case .tls(let error): "cannot set up TLS: \(Self.text(of: error))"
-    case .member(let error, let directory): Self.text(of: error, directory)
+    case .tls(let error): "cannot set up TLS: \(Self.errorMessage(of: error))"
+    case .member(let error, let directory): Self.errorMessage(of: error, directory)
     case .system(let operation, let error): "\(operation): \(error)"
     }
   }
 
-  private static func text(of error: CryptoError) -> String {
+  private static func errorMessage(of error: CryptoError) -> String {
     switch error {
     case .file(let path, let role, let reason):
       "cannot use the \(role.rawValue) file \(path): \(reason)"
@@ -127,7 +127,7 @@ extension StartError {
       + "member's usual command once with --discard-log-from=\(position)"
   }
 
-  static func text(of error: MemberError, _ directory: String) -> String {
+  static func errorMessage(of error: MemberError, _ directory: String) -> String {
     switch error {
     case .otherCluster(let found, let expected):
       "data directory \(directory) belongs to cluster \(String(found, radix: 16)), but "
@@ -149,18 +149,18 @@ extension StartError {
       "\(directory)/\(file.text) has format version \(version), which this version of Keelson "
         + "does not support. Use the version that wrote the file."
     case .keyMissing(let file, let key):
-      "\(directory)/\(file.text) is encrypted with the key \(Hex.digits(key)), which is not in "
+      "\(directory)/\(file.text) is encrypted with the key \(Hex.zeroPadded(key)), which is not in "
         + "--encryption-key-file. Specify a file that contains this key on any line. Nothing was "
         + "changed."
     case .state(let error):
       "data directory \(directory): the checkpoint (the on-disk copy of the data) cannot be "
         + "read: \(error). " + lostMemberAdvice
-    case .log(let error): text(of: error, directory)
-    case .disk(let error): text(of: error, directory)
+    case .log(let error): errorMessage(of: error, directory)
+    case .disk(let error): errorMessage(of: error, directory)
     }
   }
 
-  private static func text(of error: WALError, _ directory: String) -> String {
+  private static func errorMessage(of error: WALError, _ directory: String) -> String {
     switch error {
     case .missing(let subdirectory):
       "\(directory)/\(subdirectory.text) contains no write-ahead log."
@@ -172,11 +172,11 @@ extension StartError {
       "\(directory)/\(file.text) has format version \(version), which this version of Keelson "
         + "does not support. Use the version that wrote the file."
     case .poisoned: "the write-ahead log in \(directory) is unusable after an earlier failure"
-    case .disk(let error): text(of: error, directory)
+    case .disk(let error): errorMessage(of: error, directory)
     }
   }
 
-  static func text(of error: DiskError, _ directory: String) -> String {
+  static func errorMessage(of error: DiskError, _ directory: String) -> String {
     switch error {
     case .noSpace(let file):
       "\(directory)/\(file.text): no space left on device. Free some space and start again; no "

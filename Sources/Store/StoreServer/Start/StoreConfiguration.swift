@@ -80,23 +80,23 @@ extension StoreConfiguration {
   /// The flags of `keelson store serve`, with etcd's names and defaults.
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store serve", environmentPrefixes: ["ETCD_"])
-    declareMember(&flags)
-    IntegrityOptions.declare(&flags)
-    GatewayOptions.declare(&flags)
-    AuthOptions.declare(&flags)
-    declareClustering(&flags)
-    declareSecurity(&flags)
-    TLSFiles.declare(&flags)
-    AccessOptions.declare(&flags)
-    StoreLogOptions.declare(&flags)
+    declareMemberFlags(&flags)
+    IntegrityOptions.declareFlags(&flags)
+    GatewayOptions.declareFlags(&flags)
+    AuthOptions.declareFlags(&flags)
+    declareClusteringFlags(&flags)
+    declareSecurityFlags(&flags)
+    TLSFiles.declareFlags(&flags)
+    AccessOptions.declareFlags(&flags)
+    StoreLogOptions.declareFlags(&flags)
     for (name, kind) in EtcdOptions.ignoredFlags {
       flags.declare(name, kind, help: "accepted for etcd compatibility; has no effect")
     }
-    UnsupportedOptions.declare(&flags)
+    UnsupportedOptions.declareFlags(&flags)
     return flags
   }()
 
-  private static func declareMember(_ flags: inout FlagSet) {
+  private static func declareMemberFlags(_ flags: inout FlagSet) {
     flags.declare(
       "config-file", .text,
       help: "etcd YAML configuration file; if set, other flags are ignored, except those "
@@ -164,7 +164,7 @@ extension StoreConfiguration {
   }
 
   /// Declares the flags that `initialCluster` reads.
-  static func declareInitialCluster(_ flags: inout FlagSet) {
+  static func declareInitialClusterFlags(_ flags: inout FlagSet) {
     flags.declare(
       "name", .text, default: "default", help: "name of this member, as listed in --initial-cluster"
     )
@@ -180,8 +180,8 @@ extension StoreConfiguration {
         + "peer URLs")
   }
 
-  private static func declareClustering(_ flags: inout FlagSet) {
-    declareInitialCluster(&flags)
+  private static func declareClusteringFlags(_ flags: inout FlagSet) {
+    declareInitialClusterFlags(&flags)
     flags.declare(
       "advertise-client-urls", .text, default: "http://localhost:2379",
       help: "comma-separated URLs that clients use to reach this member")
@@ -201,7 +201,7 @@ extension StoreConfiguration {
         + "certificate-roles apply')")
   }
 
-  static func declareEncryption(_ flags: inout FlagSet) {
+  static func declareEncryptionFlags(_ flags: inout FlagSet) {
     flags.declare(
       "encryption-key-file", .text,
       help: "file of keys for encryption at rest; the first key is used to encrypt, and any key "
@@ -209,8 +209,8 @@ extension StoreConfiguration {
     )
   }
 
-  private static func declareSecurity(_ flags: inout FlagSet) {
-    declareEncryption(&flags)
+  private static func declareSecurityFlags(_ flags: inout FlagSet) {
+    declareEncryptionFlags(&flags)
     flags.declare("cert-file", .text, help: "PEM certificate for the client port")
     flags.declare("key-file", .text, help: "PEM private key for --cert-file")
     flags.declare(
@@ -259,43 +259,43 @@ extension StoreConfiguration {
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
       throw .advertiseClientURLsRequired
     }
-    advertiseClientURLs = try MemberURL.list(values.text("advertise-client-urls"))
+    advertiseClientURLs = try MemberURL.parseList(values.text("advertise-client-urls"))
 
     clusterToken = values.text("initial-cluster-token")
     (cluster, local) = try Self.initialCluster(values)
-    mayBootstrap = try Self.mayBootstrap(values.text("initial-cluster-state"))
+    mayBootstrap = try Self.stateAllowsBootstrap(values.text("initial-cluster-state"))
     forcesNewCluster = values.boolean("force-new-cluster")
-    learnersMax = try Self.nonNegative("max-learners", values)
+    learnersMax = try Self.nonNegativeFlagValue("max-learners", values)
     ignoredFlags = EtcdOptions.ignoredFlags.map(\.key).filter(values.isGiven)
 
-    (heartbeatInterval, electionTicks) = try Self.timing(values)
+    (heartbeatInterval, electionTicks) = try Self.parseHeartbeatAndElectionTicks(values)
     clientTLS = try TLSFiles(
       values, prefix: "", urls: listenClientURLs + listenMetricsURLs,
       advertised: advertiseClientURLs)
     peerTLS = try TLSFiles(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
     let access = AccessOptions(values: values)
-    allowedPeerNames = try access.list("peer-cert-allowed-cn")
+    allowedPeerNames = try access.listFlagValue("peer-cert-allowed-cn")
     warnings = try access.checkListeners(clients: listenClientURLs, peers: listenPeerURLs)
-    warnings += try UnsupportedOptions.check(values)
+    warnings += try UnsupportedOptions.validateFlags(values)
     if peerTLS?.generated != nil { warnings.append("--peer-auto-tls does not authenticate peers") }
-    nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
+    nodeTLS = try Self.nodePortTLSFiles(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
     quotaBytes = quota < 0 ? nil : quota == 0 ? Limits.quotaBackendBytes : UInt64(quota)
-    autoCompaction = try CompactionRetention.policy(
+    autoCompaction = try CompactionRetentionParser.parsePolicy(
       mode: values.text("auto-compaction-mode"), retention: values.text("auto-compaction-retention")
     )
     integrity = IntegrityOptions(values)
     wal = WALDirectory(
       dataDirectory: dataDirectory, path: values.text("wal-dir"),
-      isFromEnvironment: access.spelling("wal-dir") != "--wal-dir",
+      isFromEnvironment: access.flagNameAsGiven("wal-dir") != "--wal-dir",
       acceptsLoss: integrity.discardedLogPosition == "wal")
     gateway = try GatewayOptions(values)
     auth = try AuthOptions(values)
-    transactionOperationsMax = try Self.positive("max-txn-ops", values)
+    transactionOperationsMax = try Self.positiveFlagValue("max-txn-ops", values)
     warnings += auth.warnings
     requestBytesMax = try Self.requestBytesMax(values, &warnings)
-    let streams = try Self.nonNegative("max-concurrent-streams", values)
+    let streams = try Self.nonNegativeFlagValue("max-concurrent-streams", values)
     streamsPerConnectionMax = streams == 0 ? Int(Int32.max) : min(streams, Int(Int32.max))
     watchProgressInterval = Self.watchProgressInterval(values, &warnings)
     let roles = values.text("certificate-roles")
@@ -303,14 +303,14 @@ extension StoreConfiguration {
     encryptionKeyFile = values.text("encryption-key-file")
     log = try StoreLogOptions(values)
     keepAlive = KeepAlive(values)
-    slowApplyThreshold = Self.duration("warning-apply-duration", values)
+    slowApplyThreshold = Self.durationFlagValue("warning-apply-duration", values)
   }
 
   private static func requestBytesMax(
     _ values: FlagValues, _ warnings: inout [String]
   ) throws(ConfigurationError) -> Int {
     let (given, ceiling) = (
-      try positive("max-request-bytes", values), MemberLimits.requestBytesCeiling
+      try positiveFlagValue("max-request-bytes", values), MemberLimits.requestBytesCeiling
     )
     if given > ceiling {
       warnings.append("--max-request-bytes is limited to \(ceiling); larger requests are refused")
@@ -322,7 +322,7 @@ extension StoreConfiguration {
   private static func watchProgressInterval(
     _ values: FlagValues, _ warnings: inout [String]
   ) -> Duration {
-    let given = duration("watch-progress-notify-interval", values)
+    let given = durationFlagValue("watch-progress-notify-interval", values)
     guard given > .zero else { return .seconds(600) }
     if given < .milliseconds(100) {
       warnings.append("--watch-progress-notify-interval must be at least 100ms; using 100ms")
@@ -349,7 +349,7 @@ extension StoreConfiguration {
   }
 
   /// Reads a flag that also has a name with `experimental-`.
-  private static func duration(_ flag: String, _ values: FlagValues) -> Duration {
+  private static func durationFlagValue(_ flag: String, _ values: FlagValues) -> Duration {
     values.duration(values.isGiven(flag) ? flag : "experimental-\(flag)")
   }
 
@@ -361,7 +361,7 @@ extension StoreConfiguration {
   static func initialCluster(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {
-    let advertised = try MemberURL.list(values.text("initial-advertise-peer-urls"))
+    let advertised = try MemberURL.parseList(values.text("initial-advertise-peer-urls"))
     let singleMember = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
     let members = values.text("initial-cluster")
     let cluster = try InitialCluster(
@@ -373,7 +373,7 @@ extension StoreConfiguration {
   /// Parses listen URLs, which need an IP address or `localhost`, because a DNS change could move
   /// the listener.
   private static func listenURLs(_ text: String) throws(ConfigurationError) -> [MemberURL] {
-    let urls = try MemberURL.list(text)
+    let urls = try MemberURL.parseList(text)
     for url in urls where url.host != "localhost" && url.socketPath == nil {
       let isAddress =
         url.host.contains(":")
@@ -388,7 +388,7 @@ extension StoreConfiguration {
     text.isEmpty ? [] : try listenURLs(text)
   }
 
-  private static func mayBootstrap(_ state: String) throws(ConfigurationError) -> Bool {
+  private static func stateAllowsBootstrap(_ state: String) throws(ConfigurationError) -> Bool {
     switch state {
     case "new": true
     case "existing": false
@@ -396,11 +396,11 @@ extension StoreConfiguration {
     }
   }
 
-  private static func timing(
+  private static func parseHeartbeatAndElectionTicks(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (Duration, Int) {
-    let heartbeat = Int64(try positive("heartbeat-interval", values))
-    let election = Int64(try positive("election-timeout", values))
+    let heartbeat = Int64(try positiveFlagValue("heartbeat-interval", values))
+    let election = Int64(try positiveFlagValue("election-timeout", values))
     if election >= 50_000 { throw .electionTooLong(electionMilliseconds: election) }
     // Divide instead of multiplying, because user input could overflow.
     if election / 5 < heartbeat {
@@ -410,7 +410,7 @@ extension StoreConfiguration {
     return (.milliseconds(heartbeat), Int(election / heartbeat))
   }
 
-  static func positive(
+  static func positiveFlagValue(
     _ flag: String, _ values: FlagValues
   ) throws(ConfigurationError) -> Int {
     let value = values.integer(flag)
@@ -418,7 +418,7 @@ extension StoreConfiguration {
     return Int(clamping: value)
   }
 
-  private static func nonNegative(
+  private static func nonNegativeFlagValue(
     _ flag: String, _ values: FlagValues
   ) throws(ConfigurationError) -> Int {
     let value = values.integer(flag)
@@ -427,7 +427,7 @@ extension StoreConfiguration {
   }
 
   /// Reads the TLS settings of the node port, which requires client certificates to identify nodes.
-  private static func nodeTLS(
+  private static func nodePortTLSFiles(
     _ values: FlagValues, urls: [MemberURL]
   ) throws(ConfigurationError) -> TLSFiles? {
     if let plain = urls.first(where: { !$0.isSecure }) { throw .plainNodePort(plain.text) }

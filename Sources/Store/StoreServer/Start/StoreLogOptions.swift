@@ -14,7 +14,7 @@ struct StoreLogOptions: Equatable, Sendable {
     case file(String)
   }
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "log-level", .text, default: "info",
       help: "log level: debug, info, warn, error, panic or fatal")
@@ -57,13 +57,13 @@ struct StoreLogOptions: Equatable, Sendable {
   }
 
   /// Returns a logger that passes formatted lines to `sink`.
-  func logger(sink: @escaping @Sendable (String) -> Void) -> Logger {
+  func makeLogger(sink: @escaping @Sendable (String) -> Void) -> Logger {
     guard isJSON else { return Logger("store", minimum: level, sink: sink) }
-    return Logger("store", minimum: level) { sink(Self.json($0)) }
+    return Logger("store", minimum: level) { sink(Self.convertLineToJSON($0)) }
   }
 
   /// Converts a line of `Logger`, `TIME LEVEL COMPONENT MESSAGE`, to an object with etcd's keys.
-  private static func json(_ line: String) -> String {
+  private static func convertLineToJSON(_ line: String) -> String {
     let parts = line.utf8.split(separator: 0x20, maxSplits: 3).map {
       String(decoding: $0, as: UTF8.self)
     }
@@ -74,11 +74,11 @@ struct StoreLogOptions: Equatable, Sendable {
   }
 
   /// Returns a warning for each file that cannot be opened.
-  func checkFiles() -> [String] {
+  func fileOpenWarnings() -> [String] {
     outputs.compactMap { output in
       guard case .file(let path) = output else { return nil }
       do throws(Errno) {
-        _ = try Self.open(path)
+        _ = try Self.openLogFile(path)
         return nil
       } catch {
         return "--log-outputs \(path): \(error); logging to standard error instead"
@@ -95,7 +95,7 @@ struct StoreLogOptions: Equatable, Sendable {
         case .stream(.error): needsStandardError = true
         case .stream(let stream): try stream.write(lines)
         // Opening the file each time lets logrotate rename it without a signal.
-        case .file(let path): try Self.open(path).write(lines)
+        case .file(let path): try Self.openLogFile(path).write(lines)
         }
       } catch {
         needsStandardError = true
@@ -105,7 +105,7 @@ struct StoreLogOptions: Equatable, Sendable {
     if needsStandardError { try? StandardStream.error.write(lines) }
   }
 
-  private static func open(_ path: String) throws(Errno) -> FileDescriptor {
+  private static func openLogFile(_ path: String) throws(Errno) -> FileDescriptor {
     try Files.open(path, [.write, .create, .append], mode: 0o640)
   }
 }

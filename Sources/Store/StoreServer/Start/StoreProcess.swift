@@ -27,7 +27,7 @@ public enum StoreProcess {
       try restart(with: arguments)
     } catch {
       let log = configuration.log
-      log.logger { log.write(Bytes($0 + "\n"), isFatal: true) }
+      log.makeLogger { log.write(Bytes($0 + "\n"), isFatal: true) }
         .error("failed to start: \(error.description)")
       return 1
     }
@@ -39,7 +39,7 @@ public enum StoreProcess {
 
   /// Returns the file in /dev/shm that belongs to a member's data directory.
   public static func sharedMemoryFile(of dataDirectory: String) -> String? {
-    AppliedMarkFile.pageFile(of: dataDirectory)
+    AppliedMarkFile.sharedMemoryPath(of: dataDirectory)
   }
 
   /// Executes the program again in this process, which releases all sockets, threads and memory.
@@ -72,10 +72,10 @@ public enum StoreProcess {
     // A separate loop for waiting during startup and shutdown, so that no client is served then.
     let auxiliaryLoop = try makeEventLoop()
     let log = try wrappingErrno("cannot start a thread") { () throws(Errno) in
-      try QueuedLog { configuration.log.write($0) }
+      try AsyncLogWriter { configuration.log.write($0) }
     }
-    defer { drain(log, on: auxiliaryLoop) }
-    let logger = configuration.log.logger(sink: log.add)
+    defer { waitForLogToFlush(log, on: auxiliaryLoop) }
+    let logger = configuration.log.makeLogger(sink: log.enqueueLine)
     raiseOpenFilesLimit(logger)
     logWarnings(of: configuration, logger)
     let workers = try makeWorkerPool()
@@ -87,22 +87,22 @@ public enum StoreProcess {
     let clients = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try ClientPort(loop: loop, configuration: configuration, logger: logger)
     }
-    let listeners = Listeners(configuration)
+    let listeners = MemberListeners(configuration)
     defer { listeners.removeSocketFiles() }
     try listeners.open(for: clients, workers)
     let peers = try makePeerTransport(configuration, loop, logger, workers, router)
     try listeners.open(for: peers)
 
     let directory = try LockedDirectory(configuration.dataDirectory)
-    let walLock = try configuration.wal.attach(logger)
+    let walLock = try configuration.wal.linkToDataDirectory(logger)
     defer { extendLifetime(walLock) }
-    let (disk, mark) = try open(configuration.dataDirectory, loop, logger, router)
+    let (disk, mark) = try openDataDirectory(configuration.dataDirectory, loop, logger, router)
     try ClusterIdentity.repairFiles(configuration, disk: disk, logger)
     var identity =
       if let newIdentity { newIdentity } else { try readClusterIdentity(configuration, disk: disk) }
     let member: StoreMember
     do throws(StartError) {
-      member = try recover(configuration, &identity, disk: disk, mark: mark.previous, logger)
+      member = try recoverMember(configuration, &identity, disk: disk, mark: mark.previous, logger)
     } catch {
       guard case .member(let damage, _) = error, damage.damagedPart != nil else { throw error }
       clients.close()
@@ -112,7 +112,7 @@ public enum StoreProcess {
       router.repair = repair
       return try repair.run(after: damage)
     }
-    let scrubber = Scrubber(configuration, workers: workers)
+    let scrubber = BackgroundFileVerifier(configuration, workers: workers)
     let server = StoreServer(
       configuration, identity, member: member,
       dependencies: StoreServer.Dependencies(
@@ -122,7 +122,7 @@ public enum StoreProcess {
     let termination = server.run(clients: clients, peers: peers)
     router.server = nil
     disk.close()
-    if termination == .exit(code: 0) { saveMark(mark, logger) }
+    if termination == .exit(code: 0) { saveAppliedMark(mark, logger) }
     if case .exit(let code) = termination { logger.info("ended", ["exit-code": code]) }
     withExtendedLifetime(directory) {}
     return termination
@@ -136,12 +136,12 @@ public enum StoreProcess {
     try wrappingErrno("cannot start a thread") { () throws(Errno) in try WorkerPool() }
   }
 
-  private static func open(
+  private static func openDataDirectory(
     _ directory: String, _ loop: EventLoop, _ logger: Logger, _ router: EventRouter
   ) throws(StartError) -> (DiskThread, AppliedMarkFile) {
     try wrappingErrno("data directory \(directory)") { () throws(Errno) in
       let disk = try DiskThread(root: directory, loop: loop) {
-        router.server?.diskCompleted($0, $1)
+        router.server?.handleDiskCompletion($0, $1)
       }
       return (disk, try AppliedMarkFile(dataDirectory: directory, logger: logger))
     }
@@ -170,10 +170,10 @@ public enum StoreProcess {
 
   private static func logWarnings(of configuration: StoreConfiguration, _ logger: Logger) {
     for flag in configuration.ignoredFlags { logger.warn("--\(flag) has no effect on this store") }
-    for warning in configuration.warnings + configuration.log.checkFiles() { logger.warn(warning) }
+    for warning in configuration.warnings + configuration.log.fileOpenWarnings() { logger.warn(warning) }
   }
 
-  private static func drain(_ log: QueuedLog, on loop: EventLoop) {
+  private static func waitForLogToFlush(_ log: AsyncLogWriter, on loop: EventLoop) {
     let wakeups = loop.scheduleRepeating(every: .milliseconds(1)) {}
     _ = loop.run(atMost: logDrainTimeout) { log.isDrained }
     wakeups.cancel()
@@ -219,17 +219,17 @@ public enum StoreProcess {
     let directory = configuration.dataDirectory
     guard !Files.exists(directory + "/member/snap") else { throw .etcdDataDirectory(directory) }
     for files in [configuration.clientTLS, configuration.peerTLS] {
-      try files?.generated?.ensure(logger)
+      try files?.generated?.generateIfNeeded(logger)
     }
     let settings: ChannelSettings
     do {
-      settings = try PeerTransport.settings(configuration, workers).dial
+      settings = try PeerTransport.makeChannelSettings(configuration, workers).dial
     } catch {
       throw .tls(error)
     }
-    try ForceNewCluster.requireLostQuorum(configuration, settings, loop: loop)
+    try ForceNewClusterOperation.requireLostQuorum(configuration, settings, loop: loop)
     let rebuild = MemberRebuild(configuration: configuration, logger: logger)
-    if let rebuiltIdentity = try rebuild.run(settings, loop: loop) { return rebuiltIdentity }
+    if let rebuiltIdentity = try rebuild.rebuildIfNeeded(settings, loop: loop) { return rebuiltIdentity }
     guard !Files.exists(directory + "/member") else { return nil }
     if Files.exists(directory + "/" + CheckpointSummary.file.text),
       !Files.exists(directory + "/member.new")
@@ -237,7 +237,7 @@ public enum StoreProcess {
       throw .member(.identityLost(remains: CheckpointSummary.file), directory: directory)
     }
     guard !configuration.forcesNewCluster else { throw .noDataForNewCluster(directory) }
-    return try MemberBootstrap(configuration: configuration).decide(settings, loop: loop)
+    return try MemberBootstrap(configuration: configuration).determineIdentity(settings, loop: loop)
   }
 
   private static func readClusterIdentity(
@@ -252,9 +252,9 @@ public enum StoreProcess {
       stored, saved: try ClusterIdentity.read(in: directory), configuration: configuration)
   }
 
-  private static func recover(
+  private static func recoverMember(
     _ configuration: StoreConfiguration, _ clusterIdentity: inout ClusterIdentity, disk: DiskThread,
-    mark: AppliedMark?, _ logger: Logger
+    mark: AppliedEntryMark?, _ logger: Logger
   ) throws(StartError) -> StoreMember {
     let directory = configuration.dataDirectory
     var memberConfiguration = try makeMemberConfiguration(configuration, clusterIdentity)
@@ -265,7 +265,7 @@ public enum StoreProcess {
     // member.
     if stored == nil { try save(clusterIdentity, in: directory) }
     if stored == clusterIdentity.identity,
-      let singleMemberList = try ForceNewCluster.run(
+      let singleMemberList = try ForceNewClusterOperation.run(
         memberConfiguration, isRequested: configuration.forcesNewCluster, in: directory, disk: disk,
         logger)
     {
@@ -273,11 +273,11 @@ public enum StoreProcess {
         singleMemberList, singleMemberList
       )
     }
-    let time = Moment(instant: Machine.now(), wall: Machine.wallTime())
+    let time = ClockReading(instant: Machine.now(), wall: Machine.wallTime())
     let member: StoreMember
     do throws(MemberError) {
       member = try StoreMember.recover(
-        memberConfiguration, disk: disk, time: time, seed: Machine.randomWord(), mark: mark,
+        memberConfiguration, disk: disk, time: time, seed: Machine.randomUInt64(), mark: mark,
         map: { mapping(of: $0, in: directory) })
     } catch {
       throw .member(error, directory: directory)
@@ -292,7 +292,7 @@ public enum StoreProcess {
           + "--feature-gates")
     }
     if let key = memberConfiguration.encryption.current {
-      logger.info("the data directory is encrypted", ["key": Hex.digits(key.name)])
+      logger.info("the data directory is encrypted", ["key": Hex.zeroPadded(key.name)])
     }
     clusterIdentity.memberList = member.peers.memberList
     if try ClusterIdentity.read(in: directory) != clusterIdentity {
@@ -352,12 +352,12 @@ public enum StoreProcess {
     makeMemberConfiguration.limits.requestBytesMax = configuration.requestBytesMax
     makeMemberConfiguration.limits.watchProgressPeriod = configuration.watchProgressInterval
     if let path = configuration.certificateRolesFile {
-      makeMemberConfiguration.certificateRoles = try readRoles(path).document
+      makeMemberConfiguration.certificateRoles = try readCertificateRoles(path).document
     }
     return makeMemberConfiguration
   }
 
-  private static func saveMark(_ mark: AppliedMarkFile, _ logger: Logger) {
+  private static func saveAppliedMark(_ mark: AppliedMarkFile, _ logger: Logger) {
     do {
       try mark.saveToDisk()
     } catch {
@@ -369,7 +369,7 @@ public enum StoreProcess {
   }
 
   /// Reads and validates the roles file at startup, when the user can see the error.
-  static func readRoles(
+  static func readCertificateRoles(
     _ path: String
   ) throws(StartError) -> (document: Bytes, roles: CertificateRoles) {
     let document: Bytes

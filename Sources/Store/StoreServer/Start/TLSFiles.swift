@@ -17,7 +17,7 @@ extension StoreConfiguration {
 }
 
 extension StoreConfiguration.TLSFiles {
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "auto-tls", .boolean, help: "generate a self-signed certificate for the client port")
     flags.declare(
@@ -40,17 +40,17 @@ extension StoreConfiguration.TLSFiles {
   ) throws(ConfigurationError) {
     guard let secure = urls.first(where: \.isSecure) else { return nil }
     let access = AccessOptions(values: values)
-    if let configured = try Self.pair(values, prefix: prefix) {
+    if let configured = try Self.certificateAndKey(values, prefix: prefix) {
       credentials = configured
     } else if prefix != "node-", values.boolean(prefix + "auto-tls") {
-      let certificate = try Self.generated(values, prefix: prefix, urls: urls + advertised)
+      let certificate = try Self.generatedCertificate(values, prefix: prefix, urls: urls + advertised)
       (credentials, generated) = (certificate.credentials, certificate)
     } else {
       throw .incompleteTLS(missing: "\(prefix)cert-file", because: "\(secure) is served with TLS")
     }
     let caFile = values.text(prefix + "trusted-ca-file")
     trustedCAs = caFile.isEmpty ? nil : caFile
-    policy = try access.policy(prefix: prefix)
+    policy = try access.tlsPolicy(prefix: prefix)
     guard prefix == "peer-" else {
       if caFile.isEmpty, let flag = AccessOptions.clientFlags.first(where: access.isSet) {
         throw .incompleteTLS(
@@ -58,10 +58,10 @@ extension StoreConfiguration.TLSFiles {
       }
       return
     }
-    outgoing = try Self.pair(values, prefix: "peer-client-")
+    outgoing = try Self.certificateAndKey(values, prefix: "peer-client-")
     if generated != nil, let flag = AccessOptions.peerFlags.first(where: access.isSet) {
       throw .unusable(
-        access.spelling(flag),
+        access.flagNameAsGiven(flag),
         reason: "--peer-auto-tls cannot authenticate peers; use --peer-cert-file instead")
     }
     if generated == nil, caFile.isEmpty {
@@ -71,7 +71,7 @@ extension StoreConfiguration.TLSFiles {
   }
 
   /// Returns nil if neither the certificate nor the key is given.
-  private static func pair(
+  private static func certificateAndKey(
     _ values: FlagValues, prefix: String
   ) throws(ConfigurationError) -> TLSCredentials? {
     let flags = [prefix + "cert-file", prefix + "key-file"]
@@ -83,11 +83,11 @@ extension StoreConfiguration.TLSFiles {
       certificateFile: values.text(flags[0]), privateKeyFile: values.text(flags[1]))
   }
 
-  private static func generated(
+  private static func generatedCertificate(
     _ values: FlagValues, prefix: String, urls: [MemberURL]
   ) throws(ConfigurationError) -> GeneratedCertificate {
     let (flag, yearsMax) = ("self-signed-cert-validity", 1000)
-    let years = try StoreConfiguration.positive(flag, values)
+    let years = try StoreConfiguration.positiveFlagValue(flag, values)
     guard years <= yearsMax else { throw .tooLarge(flag: flag, max: yearsMax) }
     let parent =
       "\(StoreConfiguration.dataDirectory(values))/\(GeneratedCertificate.parentDirectory)"

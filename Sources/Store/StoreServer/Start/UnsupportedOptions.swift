@@ -68,7 +68,7 @@ enum UnsupportedOptions {
     ),
   ]
 
-  static func declare(_ flags: inout FlagSet) {
+  static func declareFlags(_ flags: inout FlagSet) {
     for name in alwaysOn {
       flags.declare(
         name, .boolean,
@@ -85,8 +85,8 @@ enum UnsupportedOptions {
 
   /// Returns warnings, and throws for an unsupported feature. Earlier releases ignored the
   /// environment variables, so these only cause a warning for a member that already has data.
-  static func check(_ values: FlagValues) throws(ConfigurationError) -> [String] {
-    let spelling = AccessOptions(values: values).spelling
+  static func validateFlags(_ values: FlagValues) throws(ConfigurationError) -> [String] {
+    let spelling = AccessOptions(values: values).flagNameAsGiven
     let ineffective =
       ignored.map(\.name).filter(values.isGiven)
       + alwaysOn.filter { values.isGiven($0) && !values.boolean($0) }

@@ -31,9 +31,9 @@ struct WALDirectory: Equatable, Sendable {
   /// Checks the two directories and links them. The caller holds the data directory's lock.
   ///
   /// Returns the lock of the WAL directory, or nil if the log is in the data directory.
-  func attach(_ logger: Logger) throws(StartError) -> LockedDirectory? {
-    let id = try Self.id(in: dataDirectory)
-    var isLinked = id != nil && kind(of: local) != .directory
+  func linkToDataDirectory(_ logger: Logger) throws(StartError) -> LockedDirectory? {
+    let id = try Self.readID(in: dataDirectory)
+    var isLinked = id != nil && fileKind(of: local) != .directory
     guard !namesLocalLog else {
       if isLinked { throw .wal(path, .flagMissing(data: dataDirectory, log: linkTarget)) }
       return nil
@@ -44,11 +44,11 @@ struct WALDirectory: Equatable, Sendable {
           + "data directory; to move the log, start the member once with --wal-dir")
       return nil
     }
-    guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
+    guard !Self.resolvedPath(path).hasPrefix(bytes: Self.resolvedPath(dataDirectory) + "/") else {
       throw .wal(path, .insideDataDirectory)
     }
-    let found = try Self.id(in: path)
-    if found == nil, try Self.read(movingID) == id {
+    let found = try Self.readID(in: path)
+    if found == nil, try Self.readFileWrappingError(movingID) == id {
       // The copy is complete once the local log has been renamed.
       if Files.exists(local) { isLinked = false }
     } else if isLinked, found == nil, isInUse || !acceptsLoss {
@@ -58,50 +58,50 @@ struct WALDirectory: Equatable, Sendable {
     if !isLinked {
       try archiveOldLog(found)
       try requireUnused()
-      try wrappingErrno { () throws(Errno) in try moveLog() }
+      try wrappingErrno { () throws(Errno) in try moveLogFromDataDirectory() }
       if Files.exists(dataDirectory + "/member") {
         logger.info("moved the write-ahead log", ["to": external])
       }
     } else if found != nil, found != id {
       throw .wal(path, .foreign)
     }
-    try wrappingErrno { () throws(Errno) in try link() }
+    try wrappingErrno { () throws(Errno) in try createLinkAndIDFiles() }
     return lock
   }
 
   /// Throws unless `attach` would succeed after the data directory is restored from a backup.
   func requireAvailable() throws(StartError) {
     guard !namesLocalLog, archivedLink == nil else { return }
-    guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
+    guard !Self.resolvedPath(path).hasPrefix(bytes: Self.resolvedPath(dataDirectory) + "/") else {
       throw .wal(path, .insideDataDirectory)
     }
-    if linkTarget != Self.resolved(external), isInUse { throw .wal(path, .foreign) }
+    if linkTarget != Self.resolvedPath(external), isInUse { throw .wal(path, .foreign) }
   }
 
   /// Creates the link and the ID files if they are missing, for a log that is in this directory.
-  func link() throws(Errno) {
+  func createLinkAndIDFiles() throws(Errno) {
     try Files.makeDirectories(external)
-    let id = try Self.contents("\(dataDirectory)/\(Self.idFile)") ?? Self.newID()
+    let id = try Self.readFileIfExists("\(dataDirectory)/\(Self.idFile)") ?? Self.newID()
     for file in [dataDirectory, path].map({ "\($0)/\(Self.idFile)" })
-    where try Self.contents(file) != id {
+    where try Self.readFileIfExists(file) != id {
       try Files.replace(file, with: id)
     }
-    try Self.point(local, to: Self.resolved(external))
+    try Self.setSymbolicLink(local, to: Self.resolvedPath(external))
     for leftover in [movingID, moved] { try Files.removeTree(leftover) }
   }
 
   // MARK: - Changes
 
   /// Copies the log out of the data directory. An interrupted copy starts again.
-  private func moveLog() throws(Errno) {
+  private func moveLogFromDataDirectory() throws(Errno) {
     let file = "\(dataDirectory)/\(Self.idFile)"
-    let id = try Self.contents(file) ?? Self.newID()
+    let id = try Self.readFileIfExists(file) ?? Self.newID()
     try Files.replace(movingID, with: id)
     try Files.replace(file, with: id)
     try Files.removeTree(external)
     try Files.makeDirectory(external)
     try Files.syncDirectory(path)
-    try Files.syncDirectory(Files.directory(of: Self.resolved(path)))
+    try Files.syncDirectory(Files.directory(of: Self.resolvedPath(path)))
     guard Files.exists(local) else { return }
     for name in try Files.list(local) where name.hasSuffix(bytes: ".wal") {
       try Files.replace("\(external)/\(name)", with: Files.read("\(local)/\(name)"))
@@ -114,21 +114,21 @@ struct WALDirectory: Equatable, Sendable {
   /// log to `WAL/before-...`, so that the archived data stays complete.
   private func archiveOldLog(_ found: Bytes?) throws(StartError) {
     guard let (name, link) = archivedLink else { return }
-    let owner = try Self.id(in: Files.directory(of: link))
+    let owner = try Self.readID(in: Files.directory(of: link))
     guard found == nil || found == owner else { return }
     try wrappingErrno { () throws(Errno) in
       let archive = "\(path)/\(name)"
       try Files.makeDirectories(archive)
       let names = ["wal", Self.idFile].filter { Files.exists("\(path)/\($0)") }
-      try OldDataArchive.move(names, from: path, to: archive)
-      try Self.point(link, to: Self.resolved(archive) + "/wal")
+      try OldDataArchive.moveFiles(names, from: path, to: archive)
+      try Self.setSymbolicLink(link, to: Self.resolvedPath(archive) + "/wal")
     }
   }
 
-  private static func point(_ link: String, to target: String) throws(Errno) {
+  private static func setSymbolicLink(_ link: String, to target: String) throws(Errno) {
     guard (try? Files.linkTarget(link)) != target else { return }
     try Files.removeTree(link + ".new")
-    try Files.makeLink(link + ".new", to: target)
+    try Files.makeSymbolicLink(link + ".new", to: target)
     try Files.rename(link + ".new", to: link)
     try Files.syncDirectory(Files.directory(of: link))
   }
@@ -136,9 +136,9 @@ struct WALDirectory: Equatable, Sendable {
   // MARK: - Inspection
 
   private func requireUnused() throws(StartError) {
-    let (own, found) = (try Self.id(in: dataDirectory), try Self.id(in: path))
+    let (own, found) = (try Self.readID(in: dataDirectory), try Self.readID(in: path))
     if let own, own == found { throw .wal(path, .twoLogs(data: dataDirectory)) }
-    if let own, found == nil, try Self.read(movingID) == own { return }
+    if let own, found == nil, try Self.readFileWrappingError(movingID) == own { return }
     if isInUse { throw .wal(path, .foreign) }
   }
 
@@ -151,9 +151,9 @@ struct WALDirectory: Equatable, Sendable {
 
   /// Whether the path is empty or a usual name for the default location, such as etcd's.
   private var namesLocalLog: Bool {
-    let data = Self.resolved(dataDirectory)
-    let defaults = [data, data + "/member/wal", Self.resolved(local)]
-    return path.isEmpty || defaults.contains(Self.resolved(path))
+    let data = Self.resolvedPath(dataDirectory)
+    let defaults = [data, data + "/member/wal", Self.resolvedPath(local)]
+    return path.isEmpty || defaults.contains(Self.resolvedPath(path))
   }
 
   private var linkTarget: String? { try? Files.linkTarget(local) }
@@ -162,17 +162,17 @@ struct WALDirectory: Equatable, Sendable {
     let names = ((try? Files.list(dataDirectory)) ?? []).filter {
       $0.hasPrefix(OldDataArchive.prefix)
     }
-    let target = Self.resolved(path) + "/wal"
+    let target = Self.resolvedPath(path) + "/wal"
     return names.flatMap { [($0, "\(dataDirectory)/\($0)"), ($0, "\(dataDirectory)/\($0)/wal")] }
       .first { (try? Files.linkTarget($0.1)) == target }
   }
 
-  private func kind(of path: String) -> FileStatus.Kind? {
+  private func fileKind(of path: String) -> FileStatus.Kind? {
     try? Files.status(path, followLinks: false).kind
   }
 
   /// Returns the absolute path without symbolic links. Its last components need not exist.
-  private static func resolved(_ path: String) -> String {
+  private static func resolvedPath(_ path: String) -> String {
     if let directory = try? Files.open(path, [.read, .directory]),
       let absolute = try? Files.linkTarget(directory.procPath)
     {
@@ -181,25 +181,25 @@ struct WALDirectory: Equatable, Sendable {
     let parts = path.split(byte: "/")
     guard let last = parts.last, path != "." else { return path }
     let root = path.hasPrefix(bytes: "/") ? "/" : parts.count == 1 ? "." : ""
-    let parent = resolved(root + parts.dropLast().joined(separator: "/"))
+    let parent = resolvedPath(root + parts.dropLast().joined(separator: "/"))
     return (parent == "/" ? "" : parent) + "/" + last
   }
 
-  private static func newID() -> Bytes { Bytes(Hex.digits(Machine.randomWord()) + "\n") }
+  private static func newID() -> Bytes { Bytes(Hex.zeroPadded(Machine.randomUInt64()) + "\n") }
 
-  static func id(in directory: String) throws(StartError) -> Bytes? {
-    try read("\(directory)/\(idFile)")
+  static func readID(in directory: String) throws(StartError) -> Bytes? {
+    try readFileWrappingError("\(directory)/\(idFile)")
   }
 
-  private static func read(_ file: String) throws(StartError) -> Bytes? {
+  private static func readFileWrappingError(_ file: String) throws(StartError) -> Bytes? {
     do {
-      return try contents(file)
+      return try readFileIfExists(file)
     } catch {
       throw .system(file, error)
     }
   }
 
-  private static func contents(_ file: String) throws(Errno) -> Bytes? {
+  private static func readFileIfExists(_ file: String) throws(Errno) -> Bytes? {
     do {
       return try Files.read(file)
     } catch {

@@ -8,7 +8,7 @@ public struct PasswordJob: Sendable {
     /// this auth revision. The hash is empty if the user does not exist.
     case verify(user: Bytes, hash: Bytes, revision: UInt64)
     /// Hash the password, and give the member `request(with:)`.
-    case hash(Method, ClientIdentity?, request: Bytes)
+    case hash(RPCMethod, ClientIdentity?, request: Bytes)
   }
 
   public let origin: RequestOrigin

@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 
 /// A command that waits until it is known whether every member supports its format.
-struct HeldWrite {
+struct WriteAwaitingFormatCheck {
   var command: KVCommand
   let until: Instant
 }
@@ -15,7 +15,7 @@ extension StoreMember {
   public var tokenSecret: Bytes { keySpace.tokenSecret }
 
   /// The auth methods that write and carry no password.
-  private static let authChanges: [Method: AuthChange.Kind] = [
+  private static let authChanges: [RPCMethod: AuthChange.Kind] = [
     .authEnable: .enable, .authDisable: .disable, .userDelete: .deleteUser,
     .userGrantRole: .grantRole, .userRevokeRole: .revokeRole, .roleAdd: .addRole,
     .roleDelete: .deleteRole, .roleGrantPermission: .grantPermission,
@@ -23,17 +23,17 @@ extension StoreMember {
   ]
 
   mutating func handleAuthRequest(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     if let kind = Self.authChanges[method] {
       proposeAuthChange(kind, body, identity, for: origin)
     } else if method == .userAdd || method == .userChangePassword {
       try handlePasswordChange(origin, method, identity, body)
     } else if method == .authenticate {
-      enqueueRead(.authenticate(try RequestCheck.decode(body)), origin, identity)
+      enqueueRead(.authenticate(try RequestValidator.decode(body)), origin, identity)
     } else if method == .userGet || method == .roleGet {
       // Both requests have only a name field, so one type decodes both.
-      let name = Bytes(try RequestCheck.decode(body, as: AuthUserGetRequest.self).name)
+      let name = Bytes(try RequestValidator.decode(body, as: AuthUserGetRequest.self).name)
       enqueueRead(.auth(method == .userGet ? .user(name) : .role(name)), origin, identity)
     } else {
       let query: AuthQuery = method == .userList ? .users : method == .roleList ? .roles : .status
@@ -55,24 +55,24 @@ extension StoreMember {
   private var wouldLockOutComponents: Bool {
     guard !keySpace.isAuthEnabled, !keySpace.hasCertificateRoles else { return false }
     return ["/election/", "/registry/"].allSatisfy {
-      keySpace.keysToRead(for: RangeRequest(prefix: $0)) > 0
+      keySpace.estimatedKeysToScan(for: RangeRequest(prefix: $0)) > 0
     }
   }
 
   /// Handles UserAdd or UserChangePassword. A request is resubmitted once its password is hashed.
   private mutating func handlePasswordChange(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     let password: String?
     let withoutPassword: Bytes
     if method == .userAdd {
-      var request: AuthUserAddRequest = try RequestCheck.decode(body)
+      var request: AuthUserAddRequest = try RequestValidator.decode(body)
       let isHashed = request.password.isEmpty && !request.hashedPassword.isEmpty
       password = isHashed || request.options?.noPassword == true ? nil : request.password
       request.password = ""
       withoutPassword = request.encoded
     } else {
-      var request: AuthUserChangePasswordRequest = try RequestCheck.decode(body)
+      var request: AuthUserChangePasswordRequest = try RequestValidator.decode(body)
       password = request.password.isEmpty ? nil : request.password
       request.password = ""
       withoutPassword = request.encoded
@@ -113,7 +113,7 @@ extension StoreMember {
   // MARK: - Members of older versions
 
   /// Queues an `auth` command, or one with a user, in a form that every member can read.
-  mutating func enqueueIfSupported(_ write: HeldWrite) {
+  mutating func enqueueIfFormatSupported(_ write: WriteAwaitingFormatCheck) {
     var write = write
     if write.command.identity?.user != nil, !keySpace.isAuthUsed {
       // The entries that this member has not applied yet may enable authentication.
@@ -135,10 +135,10 @@ extension StoreMember {
     }
   }
 
-  mutating func releaseHeldWrites() {
+  mutating func retryWritesAwaitingFormatCheck() {
     for write in exchange(&heldWrites, with: []) where pendingWrites.contains(write.command.request)
     {
-      enqueueIfSupported(write)
+      enqueueIfFormatSupported(write)
     }
   }
 }

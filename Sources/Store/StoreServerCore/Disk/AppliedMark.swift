@@ -10,7 +10,7 @@ public import Raft
 /// There are two slots of 32 bytes, written alternately because a kill may interrupt a write. Each
 /// holds, little-endian: magic `KEELAPP\n`, version u32, CRC-32C u32 of the rest, index u64, term
 /// u64.
-public struct AppliedMark: Equatable, Sendable {
+public struct AppliedEntryMark: Equatable, Sendable {
   public let applied: EntryID
 
   public init(_ applied: EntryID) {
@@ -35,9 +35,9 @@ public struct AppliedMark: Equatable, Sendable {
   }
 
   /// Returns the latest valid slot, or nil if there is none, as before the first write.
-  public static func latest(in slots: Bytes) -> AppliedMark? {
+  public static func latest(in slots: Bytes) -> AppliedEntryMark? {
     stride(from: 0, to: slots.count, by: slotBytes)
-      .compactMap { AppliedMark(decoding: slots.dropFirst($0).prefix(slotBytes)) }
+      .compactMap { AppliedEntryMark(decoding: slots.dropFirst($0).prefix(slotBytes)) }
       .max { $0.applied.index < $1.applied.index }
   }
 

@@ -24,7 +24,7 @@ struct CheckpointManifest: Equatable {
   private static let magic: Bytes = "KEELCHK\n"
   private static let version: UInt32 = 1
 
-  static func file(_ segment: SegmentID) -> FilePath {
+  static func segmentFilePath(_ segment: SegmentID) -> FilePath {
     FilePath("checkpoint/" + segment.fileName)
   }
 

@@ -10,10 +10,10 @@ public struct CheckpointSummary: Sendable {
   /// The manifest's path within a data directory.
   public static var file: FilePath { CheckpointManifest.file }
 
-  public init(_ stored: Bytes, encryption: Encryption) {
-    isEncrypted = Encryption.keyName(of: stored) != nil
+  public init(_ stored: Bytes, encryption: EncryptionAtRest) {
+    isEncrypted = EncryptionAtRest.keyName(of: stored) != nil
     do {
-      let manifest = try CheckpointManifest(decoding: encryption.open(stored, of: Self.file))
+      let manifest = try CheckpointManifest(decoding: encryption.decrypt(stored, of: Self.file))
       revision = try KeySpaceRestorer.revision(of: manifest.state)
     } catch {
       revision = nil

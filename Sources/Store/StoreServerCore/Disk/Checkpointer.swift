@@ -15,7 +15,7 @@ struct StoredCheckpoint {
 /// Writes a member's checkpoints, and serves the latest one to peers. Files are written in chunks,
 /// one submission at a time, so that log writes never wait long. The manifest is written last.
 struct Checkpointer {
-  private struct InProgress {
+  private struct CheckpointInProgress {
     let stored: StoredCheckpoint
     var manifest: CheckpointManifest
     /// The segments that still need a file, in order.
@@ -31,7 +31,7 @@ struct Checkpointer {
   private(set) var stored: StoredCheckpoint
   /// The segments that have a file on disk.
   private(set) var files: Set<SegmentID>
-  private var inProgress: InProgress?
+  private var inProgress: CheckpointInProgress?
   /// The value of `log.flushedBytes` when the latest checkpoint started.
   private var logBytesAtStart: UInt64 = 0
   /// Whether a checkpoint is needed early, for example after a compaction rewrote segments.
@@ -61,12 +61,12 @@ struct Checkpointer {
     _ snapshot: SnapshotMetadata, of keySpace: borrowing KeySpace, logBytes: UInt64
   ) {
     (logBytesAtStart, isRequested) = (logBytes, false)
-    let content = keySpace.checkpoint()
+    let content = keySpace.makeCheckpoint()
     let manifest = CheckpointManifest(
       snapshot: snapshot, durableFloor: .zero, state: content.manifest)
     var missing = Deque<SegmentID>()
     for segment in content.segments where !files.contains(segment) { missing.append(segment) }
-    inProgress = InProgress(
+    inProgress = CheckpointInProgress(
       stored: StoredCheckpoint(
         snapshot: snapshot, manifest: manifest.encoded(), segments: content.segments),
       manifest: manifest, missing: missing)
@@ -81,7 +81,7 @@ struct Checkpointer {
     next.isSubmitted = true
     if next.pendingWrites.isEmpty {
       if let segment = next.missing.popFirst() {
-        guard let bytes = keySpace.segment(segment) else { return keySpace.damagedSegment != nil }
+        guard let bytes = keySpace.copyOfSegment(segment) else { return keySpace.damagedSegment != nil }
         for operations in addFile(bytes, as: segment) { next.pendingWrites.append(operations) }
       } else {
         (next.manifest.durableFloor, next.isManifestSubmitted) = (durableFloor, true)
@@ -118,7 +118,7 @@ struct Checkpointer {
     let unused = files.subtracting(needed).sorted()
     (self.stored, servedSegment, files) = (stored, nil, needed)
     guard !unused.isEmpty else { return [] }
-    return unused.map { .remove(CheckpointManifest.file($0)) } + [
+    return unused.map { .remove(CheckpointManifest.segmentFilePath($0)) } + [
       .syncDirectory(MemberDirectory.checkpoints)
     ]
   }
@@ -142,7 +142,7 @@ struct Checkpointer {
     guard snapshot == index else { return nil }
     if let served = servedSegment, Bytes(served.id.fileName) == file { return served.bytes }
     guard let id = stored.segments.first(where: { Bytes($0.fileName) == file }) else { return nil }
-    guard let bytes = keySpace.segment(id) else {
+    guard let bytes = keySpace.copyOfSegment(id) else {
       request()
       return nil
     }

@@ -4,7 +4,7 @@ public import Base
 ///
 /// Encrypted data starts with the magic `KEELENC\n` and the key's name (u64, little-endian),
 /// followed by the ciphertext. No plaintext data starts with that magic.
-public struct Encryption: Sendable {
+public struct EncryptionAtRest: Sendable {
   /// The key that encrypts new data. If it is nil, data is written as plaintext.
   public let current: (any EncryptionKey)?
   private let keys: [any EncryptionKey]
@@ -27,10 +27,10 @@ public struct Encryption: Sendable {
   }
 
   /// Whether the bytes are encrypted with the current key, or are plaintext if there is none.
-  func isCurrent(_ stored: Bytes) -> Bool { Self.keyName(of: stored) == current?.name }
+  func usesCurrentKey(_ stored: Bytes) -> Bool { Self.keyName(of: stored) == current?.name }
 
   /// Encrypts the content of a file, or a part of it, if there is a current key.
-  func seal(_ plain: Bytes, for file: FilePath, part: String = "") -> Bytes {
+  func encrypt(_ plain: Bytes, for file: FilePath, part: String = "") -> Bytes {
     guard let current else { return plain }
     var stored = ByteBuffer(capacity: plain.count + Self.overheadBytesMax)
     stored.write(Self.magic)
@@ -40,7 +40,7 @@ public struct Encryption: Sendable {
   }
 
   /// Decrypts the output of `seal` with any of the keys. Plaintext is returned unchanged.
-  func open(_ stored: Bytes, of file: FilePath, part: String = "") throws(MemberError) -> Bytes {
+  func decrypt(_ stored: Bytes, of file: FilePath, part: String = "") throws(MemberError) -> Bytes {
     guard let name = Self.keyName(of: stored) else { return stored }
     guard let key = keys.first(where: { $0.name == name }) else {
       throw .keyMissing(file: file, key: name)

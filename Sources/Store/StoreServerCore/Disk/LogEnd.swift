@@ -9,13 +9,13 @@ import WAL
 ///
 /// Little-endian: magic `KEELEND\n`, version u32, CRC-32C u32 of the rest, generation and offset
 /// (u64 each).
-enum LogEnd {
+enum LogEndFile {
   static let file: FilePath = "log-end"
   static let bytes = 32
   private static let magic: Bytes = "KEELEND\n"
   private static let version: UInt32 = 1
 
-  static func update(to position: WALPosition) -> DiskOperation {
+  static func updateOperation(to position: WALPosition) -> DiskOperation {
     .write(file, offset: 0, encode(position))
   }
 

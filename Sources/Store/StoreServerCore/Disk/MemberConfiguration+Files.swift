@@ -10,8 +10,8 @@ extension MemberConfiguration {
   func writeOperations(_ bytes: Bytes, as id: SegmentID, to temporaryFile: FilePath? = nil)
     -> [[DiskOperation]]
   {
-    let stored = encryption.seal(bytes, for: CheckpointManifest.file(id))
-    let file = temporaryFile ?? CheckpointManifest.file(id)
+    let stored = encryption.encrypt(bytes, for: CheckpointManifest.segmentFilePath(id))
+    let file = temporaryFile ?? CheckpointManifest.segmentFilePath(id)
     if wal.plantedBug.is(.segmentUnsynced) {
       return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
     }
@@ -27,7 +27,7 @@ extension MemberConfiguration {
   /// Returns the operations that atomically replace the manifest, after syncing the directory
   /// entries of its segments.
   func writeOperations(_ manifest: CheckpointManifest) -> [DiskOperation] {
-    let bytes = encryption.seal(manifest.encoded(), for: CheckpointManifest.file)
+    let bytes = encryption.encrypt(manifest.encoded(), for: CheckpointManifest.file)
     return [
       .syncDirectory(MemberDirectory.checkpoints),
       .create(CheckpointManifest.temporaryFile, size: bytes.count),
@@ -43,14 +43,14 @@ extension MemberConfiguration {
     guard encryption.current != nil else { return entries }
     return entries.map { entry in
       guard entry.kind == .command else { return entry }
-      let payload = encryption.seal(entry.payload, for: wal.directory, part: " \(entry.id)")
+      let payload = encryption.encrypt(entry.payload, for: wal.directory, part: " \(entry.id)")
       return Entry(id: entry.id, kind: entry.kind, payload: payload)
     }
   }
 
   func decrypted(_ entry: Entry) throws(MemberError) -> Entry {
-    guard Encryption.keyName(of: entry.payload) != nil else { return entry }
-    let payload = try encryption.open(entry.payload, of: wal.directory, part: " \(entry.id)")
+    guard EncryptionAtRest.keyName(of: entry.payload) != nil else { return entry }
+    let payload = try encryption.decrypt(entry.payload, of: wal.directory, part: " \(entry.id)")
     return Entry(id: entry.id, kind: entry.kind, payload: payload)
   }
 }

@@ -26,7 +26,7 @@ public struct MemberIdentity: Equatable, Sendable {
 
   /// Reads the identity of a data directory, or returns nil if it has none.
   public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
-    try MemberDirectory.identity(on: disk)
+    try MemberDirectory.readIdentity(on: disk)
   }
 }
 
@@ -71,7 +71,7 @@ enum MemberDirectory {
     } catch {
       throw .disk(error)
     }
-    if let found = try identity(on: disk) {
+    if let found = try readIdentity(on: disk) {
       guard found.cluster == configuration.clusterID else {
         throw .otherCluster(found: found.cluster, expected: configuration.clusterID)
       }
@@ -86,7 +86,7 @@ enum MemberDirectory {
     return .new(leftovers: dataFiles)
   }
 
-  static func identity(on disk: any Disk) throws(MemberError) -> MemberIdentity? {
+  static func readIdentity(on disk: any Disk) throws(MemberError) -> MemberIdentity? {
     let bytes: Bytes
     do throws(DiskError) {
       guard try disk.list(nil).contains(identity.text) else { return nil }

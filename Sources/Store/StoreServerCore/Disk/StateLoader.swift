@@ -37,27 +37,27 @@ struct StateLoader {
     (self.configuration, self.disk, self.map) = (configuration, disk, map)
   }
 
-  consuming func load(mark: AppliedMark? = nil) throws(MemberError) -> StoredMemberState {
+  consuming func load(mark: AppliedEntryMark? = nil) throws(MemberError) -> StoredMemberState {
     var manifest = try loadManifest()
     let keySpace = try loadKeySpace(manifest.state)
-    let logEnd = LogEnd.read(from: disk)
+    let logEnd = LogEndFile.read(from: disk)
     manifest.durableFloor = max(
-      manifest.durableFloor, logEnd ?? durableFloor(for: mark, after: manifest))
+      manifest.durableFloor, logEnd ?? minimumDurablePosition(for: mark, after: manifest))
     try removeUnusedFiles(keySpace.segments)
     let recovery = try recoverLog(after: manifest)
     var (log, entries) = (recovery.log, [Entry]())
     for entry in recovery.entries { entries.append(try configuration.decrypted(entry)) }
     let isLogStale = recovery.entries.contains {
-      $0.kind == .command && !configuration.encryption.isCurrent($0.payload)
+      $0.kind == .command && !configuration.encryption.usesCurrentKey($0.payload)
     }
     if isManifestStale || isLogStale || !staleSegments.isEmpty {
       try rewriteSegments(of: keySpace)
-      try perform(log.replacement(after: manifest.snapshot.last, configuration.encrypted(entries)))
+      try perform(log.replacementOperations(after: manifest.snapshot.last, configuration.encrypted(entries)))
       log = try recoverLog(after: manifest).log
       manifest.durableFloor = log.durable
       try perform(configuration.writeOperations(manifest))
     }
-    try perform((logEnd == nil ? LogEnd.reset : []) + [LogEnd.update(to: log.durable)])
+    try perform((logEnd == nil ? LogEndFile.reset : []) + [LogEndFile.updateOperation(to: log.durable)])
     // A checkpoint copied from a peer can have a later term than the log. In the earlier term this
     // member would confirm the checkpoint's index to a stale leader.
     let term = manifest.snapshot.last.term
@@ -72,7 +72,7 @@ struct StateLoader {
 
   /// Substitutes for a missing `LogEnd`: an unreadable last batch counts as durable if the log
   /// lacks an entry that this member has applied.
-  func durableFloor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
+  func minimumDurablePosition(for mark: AppliedEntryMark?, after manifest: CheckpointManifest) -> WALPosition {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last
     let log = WALInspection(
@@ -87,9 +87,9 @@ struct StateLoader {
 
   mutating func loadManifest() throws(MemberError) -> CheckpointManifest {
     let file = CheckpointManifest.file
-    let stored = try read(file)
-    isManifestStale = !configuration.encryption.isCurrent(stored)
-    let bytes = try configuration.encryption.open(stored, of: file)
+    let stored = try readFile(file)
+    isManifestStale = !configuration.encryption.usesCurrentKey(stored)
+    let bytes = try configuration.encryption.decrypt(stored, of: file)
     do throws(CheckpointManifest.DecodingError) {
       return try CheckpointManifest(decoding: bytes)
     } catch {
@@ -105,19 +105,19 @@ struct StateLoader {
       var restoration = try KeySpaceRestorer(
         manifest: manifest, configuration: configuration.keySpace)
       while let id = restoration.next {
-        let file = CheckpointManifest.file(id)
-        let header = try read(file, count: Encryption.headerBytes)
-        let isCurrent = configuration.encryption.isCurrent(header)
+        let file = CheckpointManifest.segmentFilePath(id)
+        let header = try readFile(file, count: EncryptionAtRest.headerBytes)
+        let isCurrent = configuration.encryption.usesCurrentKey(header)
         if !isCurrent { staleSegments.append(id) }
         if isCurrent, configuration.encryption.current == nil, let mapped = map(file) {
-          try restoration.add(mapped: mapped)
+          try restoration.addSegment(mapped: mapped)
         } else {
-          try restoration.add(configuration.encryption.open(read(file), of: file))
+          try restoration.addSegment(configuration.encryption.decrypt(readFile(file), of: file))
         }
       }
       return try restoration.finish()
     } catch KVFormatError.wrongSegment(let id) {
-      throw .corrupt(file: CheckpointManifest.file(id), offset: 0)
+      throw .corrupt(file: CheckpointManifest.segmentFilePath(id), offset: 0)
     } catch let error as KVFormatError {
       throw .state(error)
     } catch let error as MemberError {
@@ -140,7 +140,7 @@ struct StateLoader {
 
   private func rewriteSegments(of keySpace: borrowing KeySpace) throws(MemberError) {
     for id in staleSegments {
-      guard let bytes = keySpace.segment(id) else { preconditionFailure("it was just loaded") }
+      guard let bytes = keySpace.copyOfSegment(id) else { preconditionFailure("it was just loaded") }
       try replaceSegment(id, with: bytes)
     }
   }
@@ -148,22 +148,22 @@ struct StateLoader {
   /// Writes a segment's file atomically.
   func replaceSegment(_ id: SegmentID, with bytes: Bytes) throws(MemberError) {
     let writes = configuration.writeOperations(bytes, as: id, to: Self.temporarySegment).joined()
-    try perform(writes + [.rename(Self.temporarySegment, to: CheckpointManifest.file(id))])
+    try perform(writes + [.rename(Self.temporarySegment, to: CheckpointManifest.segmentFilePath(id))])
   }
 
   /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
   func readSegment(_ id: SegmentID) -> Bytes? { try? verifiedSegment(id) }
 
   func verifiedSegment(_ id: SegmentID) throws(MemberError) -> Bytes {
-    let file = CheckpointManifest.file(id)
-    let bytes = try configuration.encryption.open(read(file), of: file)
+    let file = CheckpointManifest.segmentFilePath(id)
+    let bytes = try configuration.encryption.decrypt(readFile(file), of: file)
     guard id.matches(bytes) else { throw .corrupt(file: file, offset: 0) }
     return bytes
   }
 
   func removeUnusedFiles(_ segments: [SegmentID]) throws(MemberError) {
     let directory = MemberDirectory.checkpoints
-    let needed = Set(segments.map { CheckpointManifest.file($0) } + [CheckpointManifest.file])
+    let needed = Set(segments.map { CheckpointManifest.segmentFilePath($0) } + [CheckpointManifest.file])
     do throws(DiskError) {
       let unused = try disk.list(directory).map { FilePath("\(directory.text)/\($0)") }
         .filter { !needed.contains($0) }
@@ -176,7 +176,7 @@ struct StateLoader {
     }
   }
 
-  private func read(_ file: FilePath, count: Int = .max) throws(MemberError) -> Bytes {
+  private func readFile(_ file: FilePath, count: Int = .max) throws(MemberError) -> Bytes {
     do throws(DiskError) {
       return try disk.read(file, offset: 0, count: min(count, Int(clamping: try disk.size(file))))
     } catch {

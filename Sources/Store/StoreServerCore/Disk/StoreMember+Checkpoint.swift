@@ -26,17 +26,17 @@ extension StoreMember {
   mutating func handleCheckpointWrite() {
     guard let (stored, bytes) = checkpoint.completeWrite() else { return }
     snapshots.releaseSegmentsIfIdle()
-    adoptCheckpoint(stored)
+    setCurrentCheckpoint(stored)
     stepRaft(.compacted(through: stored.snapshot.last.index))
     output.report(.checkpointed(stored.snapshot.last.index, bytes: bytes))
   }
 
   /// Makes this the current checkpoint, and releases the log before it and the unused segment
   /// files.
-  mutating func adoptCheckpoint(_ stored: StoredCheckpoint) {
+  mutating func setCurrentCheckpoint(_ stored: StoredCheckpoint) {
     let operations =
       checkpoint.adopt(stored, keeping: snapshots.segments)
-      + log.release(through: stored.snapshot.last.index)
+      + log.releaseSegments(through: stored.snapshot.last.index)
     if !operations.isEmpty { output.submit(operations, .housekeeping) }
   }
 
@@ -49,14 +49,14 @@ extension StoreMember {
     guard configuration.encryption.current == nil else { return [] }
     let stored = Set(checkpoint.stored.segments)
     return keySpace.unmappedSegments.filter(stored.contains).map {
-      ($0, CheckpointManifest.file($0))
+      ($0, CheckpointManifest.segmentFilePath($0))
     }
   }
 
   /// Replaces a segment's memory with its mapped file. Returns false, and changes nothing, if the
   /// file does not match.
-  public mutating func map(_ segment: SegmentID, to file: any MappedFile) -> Bool {
-    keySpace.map(segment, to: file)
+  public mutating func mapSegment(_ segment: SegmentID, to file: any MappedFile) -> Bool {
+    keySpace.mapSegment(segment, to: file)
   }
 
   /// Releases the resident pages of mapped segments to the operating system.

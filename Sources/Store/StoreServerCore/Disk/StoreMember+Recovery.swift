@@ -10,8 +10,8 @@ extension StoreMember {
   /// emitted, or nil if it was lost, as in a power failure. `map` may memory-map a file, which
   /// avoids a copy.
   public static func recover(
-    _ configuration: MemberConfiguration, disk: any Disk, time: Moment, seed: UInt64,
-    mark: AppliedMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
+    _ configuration: MemberConfiguration, disk: any Disk, time: ClockReading, seed: UInt64,
+    mark: AppliedEntryMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
   ) throws(MemberError) -> StoreMember {
     let limits = configuration.limits
     precondition(
@@ -20,7 +20,7 @@ extension StoreMember {
       "a log entry holds any request")
     var random = PRNG(seed: seed)
     if case .new(let leftovers) = try MemberDirectory.inspect(configuration, disk) {
-      try create(configuration, leftovers, disk, salt: random.next())
+      try initializeDataDirectory(configuration, leftovers, disk, salt: random.next())
     }
     let stored = try StateLoader(configuration, disk, map: map).load(mark: mark)
     let progress = RecoveredProgress(
@@ -32,7 +32,7 @@ extension StoreMember {
         entries: stored.entries, committed: progress.committed))
     var member = StoreMember(
       configuration, raft, stored, progress, PeerWatermarks(on: disk), time: time, random: random)
-    member.hashCheck.invalidate(before: member.applied.index)
+    member.hashCheck.invalidateHashes(before: member.applied.index)
     member.recomputePeers()
     return member
   }
@@ -51,7 +51,7 @@ extension StoreMember {
   private init(
     _ configuration: MemberConfiguration, _ raft: RaftNode,
     _ stored: consuming StoredMemberState, _ progress: RecoveredProgress,
-    _ watermarks: PeerWatermarks, time: Moment,
+    _ watermarks: PeerWatermarks, time: ClockReading,
     random: PRNG
   ) {
     var random = random
@@ -62,7 +62,7 @@ extension StoreMember {
     checkpoint = Checkpointer(configuration, stored: stored.checkpoint)
     snapshots = SnapshotReceiver(configuration)
     applied = stored.checkpoint.snapshot.last
-    catchUp = CatchUp(
+    catchUp = StartupCatchUp(
       previousAppliedIndex: progress.lastApplied,
       isComplete: configuration.wal.plantedBug.is(.servesBeforeCatchUp))
     membership = MembershipState(
@@ -74,28 +74,28 @@ extension StoreMember {
     stalls = StallDetector(
       timeoutTicks: max(
         configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
-    ranges = OpenRanges(bytesPerStep: configuration.limits.readBytesPerStep)
+    ranges = RangeReadsInProgress(bytesPerStep: configuration.limits.readBytesPerStep)
     appliedAt = time.instant
     now = time
     // Each process starts at a random multiple of 2^32, so its request numbers do not overlap those
     // of another.
     pendingWrites = PendingWrites(firstNumber: (random.next() >> 32) << 32)
-    forwards = ForwardTracker(incarnation: random.next())
-    let startupPosition = DiskPosition(term: raft.term, index: raft.lastIndex)
+    forwards = ForwardedWriteTracker(incarnation: random.next())
+    let startupPosition = DurableRaftPosition(term: raft.term, index: raft.lastIndex)
     rollbackDetector = RollbackDetector(
       startup: DiskWatermark(incarnation: random.next(), position: startupPosition),
       watermarks: watermarks, at: time.instant)
     self.random = random
-    autoCompaction = AutoCompaction(configuration.limits.autoCompaction, at: time.instant)
+    autoCompaction = AutoCompactor(configuration.limits.autoCompaction, at: time.instant)
     keySpace = stored.keySpace
   }
 
   /// Initializes the data directory of a member that starts for the first time.
-  static func create(
+  static func initializeDataDirectory(
     _ configuration: MemberConfiguration, _ leftovers: [FilePath], _ disk: any Disk, salt: UInt64
   ) throws(MemberError) {
     let (_, logOperations) = WriteAheadLog.create(configuration.wal, salt: salt)
-    let content = KeySpace(configuration: configuration.keySpace).checkpoint()
+    let content = KeySpace(configuration: configuration.keySpace).makeCheckpoint()
     // A joining member is not a voter until it receives a configuration from the leader.
     let memberList = configuration.initialMemberList
     let manifest = CheckpointManifest(
@@ -109,7 +109,7 @@ extension StoreMember {
       try disk.perform(
         MemberDirectory.creationOperations(
           configuration, leftovers: leftovers,
-          contents: LogEnd.reset + logOperations + configuration.writeOperations(manifest)))
+          contents: LogEndFile.reset + logOperations + configuration.writeOperations(manifest)))
     } catch {
       throw .disk(error)
     }
@@ -124,7 +124,7 @@ struct RecoveredProgress {
   let lastApplied: LogIndex?
 
   /// `entries` is the log after the checkpoint.
-  init(mark: AppliedMark?, checkpoint: EntryID, entries: [Entry]) {
+  init(mark: AppliedEntryMark?, checkpoint: EntryID, entries: [Entry]) {
     let last = entries.last?.id ?? checkpoint
     guard let mark, mark.applied.index >= checkpoint.index else {
       // Without a usable mark, it is unknown whether any entries after the checkpoint were applied.

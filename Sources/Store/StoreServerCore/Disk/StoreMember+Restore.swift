@@ -18,12 +18,12 @@ extension StoreMember {
     among memberList: MemberList,
     skippingRevisions skipped: Int64, disk: any Disk, salt: UInt64
   ) throws(MemberError) {
-    try create(configuration, [], disk, salt: salt)
+    try initializeDataDirectory(configuration, [], disk, salt: salt)
     var state = backup
     state.startNewCluster(with: memberList, skippingRevisions: skipped)
     // The checkpoint ends at an entry that no log contains, so a joining member is sent a snapshot.
     let last = EntryID(term: Term(1), index: LogIndex(1))
-    try install(
+    try writeAsCheckpoint(
       state, at: last, voters: memberList.voters, durableFloor: .zero, as: configuration, disk)
   }
 
@@ -51,7 +51,7 @@ extension StoreMember {
       configuration, after: stored.keySpace.memberList, among: raft.configuration)
     stored.keySpace.startNewCluster(with: memberList, skippingRevisions: skippedRevisions)
     let term = max(raft.term, raft.term(at: raft.lastIndex) ?? .zero)
-    try install(
+    try writeAsCheckpoint(
       stored.keySpace, at: EntryID(term: term, index: raft.lastIndex.next),
       voters: [configuration.id], durableFloor: stored.log.durable, as: configuration, disk)
     return memberList
@@ -78,12 +78,12 @@ extension StoreMember {
     state.startNewCluster(with: memberList, skippingRevisions: skippedRevisions)
     let last = log.entries.last?.id ?? snapshot.last
     let next = EntryID(term: max(last.term, log.hardState.term).next, index: last.index.next)
-    try install(
+    try writeAsCheckpoint(
       state, at: next, voters: [configuration.id], durableFloor: .zero, as: configuration, disk)
     let archiving: [DiskOperation] = [
       .makeDirectory(wal.directory), .rename(wal.directory, to: archive),
     ]
-    try loader.perform(archiving + LogEnd.reset + WriteAheadLog.create(wal, salt: salt).operations)
+    try loader.perform(archiving + LogEndFile.reset + WriteAheadLog.create(wal, salt: salt).operations)
     return (memberList, revision)
   }
 
@@ -118,11 +118,11 @@ extension StoreMember {
 
   /// Writes a state as the directory's checkpoint. The next start finds that the log ends before
   /// it, and resets the log.
-  private static func install(
+  private static func writeAsCheckpoint(
     _ state: borrowing KeySpace, at last: EntryID, voters: [NodeID], durableFloor: WALPosition,
     as configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) {
-    let content = state.checkpoint()
+    let content = state.makeCheckpoint()
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(last: last, configuration: ClusterConfiguration(voters: voters)),
       durableFloor: durableFloor, state: content.manifest)
@@ -130,7 +130,7 @@ extension StoreMember {
       // Loading or creating the directory has left only complete segments in it.
       let written = Set(try disk.list(MemberDirectory.checkpoints))
       for id in content.segments where !written.contains(id.fileName) {
-        guard let bytes = state.segment(id) else { preconditionFailure("a state has its segments") }
+        guard let bytes = state.copyOfSegment(id) else { preconditionFailure("a state has its segments") }
         try disk.perform(Array(configuration.writeOperations(bytes, as: id).joined()))
       }
       try disk.perform(configuration.writeOperations(manifest))

@@ -8,7 +8,7 @@ public import Protobuf
 /// repeated field must be adjacent and not packed, which holds for every response of the store.
 public struct GatewayResponseEncoder: Sendable {
   /// The state of a JSON object that is being written.
-  private struct Object: Sendable {
+  private struct JSONObjectProgress: Sendable {
     var isEmpty = true
     /// The repeated field whose array is still open, or 0.
     var openArray: UInt32 = 0
@@ -18,7 +18,7 @@ public struct GatewayResponseEncoder: Sendable {
   /// Whether the response is a sequence of lines, each with one `result` or `error`.
   public let isStream: Bool
   /// The state of a response that is converted in parts.
-  private var partial: Object?
+  private var partial: JSONObjectProgress?
 
   public init(_ route: GatewayRoute) {
     message = route.response
@@ -38,7 +38,7 @@ public struct GatewayResponseEncoder: Sendable {
   public mutating func encode(part: Bytes) throws(ProtobufError) -> Bytes {
     var output = ByteBuffer(capacity: 160 + part.count * 2)
     if partial == nil { output.write(UInt8(ascii: "{")) }
-    var object = partial ?? Object()
+    var object = partial ?? JSONObjectProgress()
     try Self.writeFields(part, message, &object, depth: 0, into: &output)
     partial = object
     return output.take()
@@ -92,7 +92,7 @@ public struct GatewayResponseEncoder: Sendable {
   ) throws(ProtobufError) {
     // A response has more levels than its request: a header, or the keys of a range.
     guard depth <= 2 * ProtobufReader.depthMax else { throw .tooDeep(offset: 0) }
-    var object = Object()
+    var object = JSONObjectProgress()
     output.write(UInt8(ascii: "{"))
     try writeFields(bytes, message, &object, depth: depth, into: &output)
     if object.openArray != 0 { output.write(UInt8(ascii: "]")) }
@@ -100,7 +100,7 @@ public struct GatewayResponseEncoder: Sendable {
   }
 
   private static func writeFields(
-    _ bytes: Bytes, _ message: UInt8, _ object: inout Object, depth: Int,
+    _ bytes: Bytes, _ message: UInt8, _ object: inout JSONObjectProgress, depth: Int,
     into output: inout ByteBuffer
   ) throws(ProtobufError) {
     let fields = GatewaySchema.etcd.messages[Int(message)]
@@ -114,12 +114,12 @@ public struct GatewayResponseEncoder: Sendable {
       switch kind {
       case .message(let nested):
         let value = try reader.readBytes(tag)
-        writeName(fields[index], &object, into: &output)
+        writeFieldName(fields[index], &object, into: &output)
         try writeObject(value, nested, depth: depth + 1, into: &output)
       case .bytes, .string:
         let value = try reader.readBytes(tag)
         if omitsZero, value.isEmpty { continue }
-        writeName(fields[index], &object, into: &output)
+        writeFieldName(fields[index], &object, into: &output)
         if kind == .string {
           writeString(value.text, into: &output)
         } else {
@@ -130,15 +130,15 @@ public struct GatewayResponseEncoder: Sendable {
       case .int64, .uint64, .uint32, .bool, .enumeration:
         let value = try reader.readUInt64(tag)
         if omitsZero, value == 0 { continue }
-        writeName(fields[index], &object, into: &output)
+        writeFieldName(fields[index], &object, into: &output)
         writeVarint(value, as: kind, into: &output)
       }
     }
   }
 
   /// Writes the name before a value, or a comma within an array.
-  private static func writeName(
-    _ field: borrowing GatewaySchema.Field, _ object: inout Object, into output: inout ByteBuffer
+  private static func writeFieldName(
+    _ field: borrowing GatewaySchema.Field, _ object: inout JSONObjectProgress, into output: inout ByteBuffer
   ) {
     if object.openArray == field.number { return output.write(UInt8(ascii: ",")) }
     if object.openArray != 0 { output.write(UInt8(ascii: "]")) }
@@ -148,13 +148,13 @@ public struct GatewayResponseEncoder: Sendable {
     output.write(UInt8(ascii: "\""))
     output.write(UInt8(ascii: ":"))
     if field.label == .repeated { output.write(UInt8(ascii: "[")) }
-    object = Object(isEmpty: false, openArray: field.label == .repeated ? field.number : 0)
+    object = JSONObjectProgress(isEmpty: false, openArray: field.label == .repeated ? field.number : 0)
   }
 
   // MARK: - Scalars
 
   private static func writeVarint(
-    _ value: UInt64, as kind: GatewaySchema.Kind, into output: inout ByteBuffer
+    _ value: UInt64, as kind: GatewaySchema.ProtobufFieldType, into output: inout ByteBuffer
   ) {
     switch kind {
     case .int64, .uint64:

@@ -5,13 +5,13 @@ import EtcdAPI
 ///
 /// Messages and enums are identified by their index. `EtcdAPI/schema/generate.py` writes the rows.
 final class GatewaySchema: Sendable {
-  enum Kind: Equatable {
+  enum ProtobufFieldType: Equatable {
     case int64, uint64, uint32, bool, bytes, string
     case enumeration(UInt8)
     case message(UInt8)
   }
 
-  enum Label {
+  enum FieldLabel {
     case single, repeated
     /// A member of the message's only oneof. It is present even if its value is zero.
     case oneof
@@ -23,12 +23,12 @@ final class GatewaySchema: Sendable {
     /// The name in lowerCamelCase, which requests may also use.
     let camelName: Bytes
     let number: UInt32
-    let kind: Kind
-    let label: Label
+    let kind: ProtobufFieldType
+    let label: FieldLabel
   }
 
   typealias MethodRow = (method: MethodPath, request: UInt8, response: UInt8)
-  typealias FieldRow = (message: Int, name: StaticString, number: UInt32, kind: Kind, label: Label)
+  typealias FieldRow = (message: Int, name: StaticString, number: UInt32, kind: ProtobufFieldType, label: FieldLabel)
   typealias EnumRow = (enumeration: Int, name: StaticString, number: Int32)
 
   static let etcd = GatewaySchema()

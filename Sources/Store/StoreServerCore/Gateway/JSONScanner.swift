@@ -17,11 +17,11 @@ struct JSONScanner {
     self.text = text.array
   }
 
-  func failure(_ reason: Failure.Reason) -> Failure { Failure(reason: reason, offset: offset) }
+  func makeError(_ reason: Failure.Reason) -> Failure { Failure(reason: reason, offset: offset) }
 
   @inline(never)
-  func expected(_ description: String) -> Failure {
-    failure(offset < text.count ? .expected(description) : .unexpectedEnd)
+  func expectationError(_ description: String) -> Failure {
+    makeError(offset < text.count ? .expected(description) : .unexpectedEnd)
   }
 
   // MARK: - Punctuation
@@ -38,25 +38,25 @@ struct JSONScanner {
 
   mutating func isNext(_ character: Unicode.Scalar) -> Bool { peek() == UInt8(ascii: character) }
 
-  mutating func accept(_ character: Unicode.Scalar) -> Bool {
-    isNext(character) && acceptAdjacent(character)
+  mutating func consumeIfNext(_ character: Unicode.Scalar) -> Bool {
+    isNext(character) && consumeIfAtOffset(character)
   }
 
   /// Consumes `true`, `false` or `null` if it is the next token.
-  mutating func accept(word: String) -> Bool {
+  mutating func consumeIfNext(word: String) -> Bool {
     guard peek() == word.utf8.first, text[offset...].starts(with: word.utf8) else { return false }
     offset += word.utf8.count
     return true
   }
 
   /// Consumes the delimiter after an element of an object or array. Returns true for a comma.
-  mutating func hasMore(before end: Unicode.Scalar) throws(Failure) -> Bool {
-    if accept(",") { return true }
-    guard accept(end) else { throw expected("',' or '\(end)'") }
+  mutating func hasMoreElements(before end: Unicode.Scalar) throws(Failure) -> Bool {
+    if consumeIfNext(",") { return true }
+    guard consumeIfNext(end) else { throw expectationError("',' or '\(end)'") }
     return false
   }
 
-  private mutating func acceptAdjacent(_ character: Unicode.Scalar) -> Bool {
+  private mutating func consumeIfAtOffset(_ character: Unicode.Scalar) -> Bool {
     guard offset < text.count, text[offset] == UInt8(ascii: character) else { return false }
     offset += 1
     return true
@@ -65,29 +65,29 @@ struct JSONScanner {
   // MARK: - Strings
 
   /// Reads the name of an object's member and the colon after it.
-  mutating func readName() throws(Failure) -> Bytes {
+  mutating func readMemberName() throws(Failure) -> Bytes {
     let name = try readString()
-    guard accept(":") else { throw expected("':'") }
+    guard consumeIfNext(":") else { throw expectationError("':'") }
     return name
   }
 
   /// Reads a string and resolves its escapes. The result is not checked for valid UTF-8.
   mutating func readString() throws(Failure) -> Bytes {
-    guard accept("\"") else { throw expected("a string") }
-    let first = readUnescaped()
-    if acceptAdjacent("\"") { return first }
+    guard consumeIfNext("\"") else { throw expectationError("a string") }
+    let first = readUnescapedBytes()
+    if consumeIfAtOffset("\"") { return first }
     var string = ByteBuffer()
     string.write(first)
-    while !acceptAdjacent("\"") {
-      guard offset < text.count else { throw failure(.unexpectedEnd) }
-      guard acceptAdjacent("\\"), let scalar = readEscape() else { throw failure(.invalidString) }
+    while !consumeIfAtOffset("\"") {
+      guard offset < text.count else { throw makeError(.unexpectedEnd) }
+      guard consumeIfAtOffset("\\"), let scalar = readEscape() else { throw makeError(.invalidString) }
       string.write(String(scalar))
-      string.write(readUnescaped())
+      string.write(readUnescapedBytes())
     }
     return string.take()
   }
 
-  private mutating func readUnescaped() -> Bytes {
+  private mutating func readUnescapedBytes() -> Bytes {
     let (all, start) = (Bytes(text), offset)
     offset =
       all.firstOffset(from: start) {
@@ -110,7 +110,7 @@ struct JSONScanner {
     case "u":
       guard let high = readCodeUnit() else { return nil }
       guard (0xD800..<0xDC00).contains(high) else { return Unicode.Scalar(high) }
-      guard acceptAdjacent("\\"), acceptAdjacent("u"), let low = readCodeUnit(),
+      guard consumeIfAtOffset("\\"), consumeIfAtOffset("u"), let low = readCodeUnit(),
         (0xDC00..<0xE000).contains(low)
       else { return nil }
       return Unicode.Scalar(0x10000 + (high - 0xD800) << 10 + (low - 0xDC00))
@@ -129,7 +129,7 @@ struct JSONScanner {
   // MARK: - Numbers
 
   /// The parts of a number's text, as ranges of the input.
-  private struct Number {
+  private struct NumberParts {
     let isNegative: Bool
     let integerPart: Range<Int>
     var fraction = 0..<0
@@ -139,12 +139,12 @@ struct JSONScanner {
   /// Reads an integer, with or without quotes. As in protobuf's JSON mapping, `1.0` and `1e3` are
   /// integers.
   mutating func readInteger() throws(Failure) -> Integer {
-    let isQuoted = accept("\"")
-    guard let number = readNumber(), !isQuoted || acceptAdjacent("\"") else {
-      throw expected("an integer")
+    let isQuoted = consumeIfNext("\"")
+    guard let number = readNumber(), !isQuoted || consumeIfAtOffset("\"") else {
+      throw expectationError("an integer")
     }
     var magnitude: UInt64 = 0
-    func shift(in digit: UInt8) -> Bool {
+    func appendToMagnitude(in digit: UInt8) -> Bool {
       let (product, overflows) = magnitude.multipliedReportingOverflow(by: 10)
       let (sum, carries) = product.addingReportingOverflow(UInt64(digit))
       magnitude = sum
@@ -156,31 +156,31 @@ struct JSONScanner {
     where index != number.integerPart.upperBound {
       let digit = text[index] - UInt8(ascii: "0")
       if digitsBeforePoint > 0 {
-        guard shift(in: digit) else { throw failure(.integerOutOfRange) }
+        guard appendToMagnitude(in: digit) else { throw makeError(.integerOutOfRange) }
         digitsBeforePoint -= 1
       } else if digit != 0 {
-        throw failure(.expected("an integer"))
+        throw makeError(.expected("an integer"))
       }
     }
     while digitsBeforePoint > 0, magnitude != 0 {
-      guard shift(in: 0) else { throw failure(.integerOutOfRange) }
+      guard appendToMagnitude(in: 0) else { throw makeError(.integerOutOfRange) }
       digitsBeforePoint -= 1
     }
     return Integer(isNegative: number.isNegative && magnitude != 0, magnitude: magnitude)
   }
 
-  private mutating func readNumber() -> Number? {
-    let isNegative = acceptAdjacent("-")
+  private mutating func readNumber() -> NumberParts? {
+    let isNegative = consumeIfAtOffset("-")
     guard let integerPart = readDigits(),
       integerPart.count == 1 || text[integerPart.lowerBound] != UInt8(ascii: "0")
     else { return nil }
-    var number = Number(isNegative: isNegative, integerPart: integerPart)
-    if acceptAdjacent(".") {
+    var number = NumberParts(isNegative: isNegative, integerPart: integerPart)
+    if consumeIfAtOffset(".") {
       guard let fraction = readDigits() else { return nil }
       number.fraction = fraction
     }
-    guard acceptAdjacent("e") || acceptAdjacent("E") else { return number }
-    let sign = acceptAdjacent("+") || !acceptAdjacent("-") ? 1 : -1
+    guard consumeIfAtOffset("e") || consumeIfAtOffset("E") else { return number }
+    let sign = consumeIfAtOffset("+") || !consumeIfAtOffset("-") ? 1 : -1
     guard let digits = readDigits() else { return nil }
     // The cap is far above the length of any request, so it changes no result.
     number.exponent = sign * text[digits].reduce(0) { min($0 * 10 + Int($1 & 15), 1 << 40) }
@@ -197,20 +197,20 @@ struct JSONScanner {
 
   /// Checks the syntax of any value and discards it. `depth` counts the levels around it.
   mutating func skipValue(depth: Int, depthMax: Int) throws(Failure) {
-    guard depth <= depthMax else { throw failure(.tooDeep(limit: depthMax)) }
+    guard depth <= depthMax else { throw makeError(.tooDeep(limit: depthMax)) }
     if isNext("\"") {
       _ = try readString()
     } else if isNext("{") || isNext("[") {
       let isObject = isNext("{")
       let end: Unicode.Scalar = isObject ? "}" : "]"
       offset += 1
-      if accept(end) { return }
+      if consumeIfNext(end) { return }
       repeat {
-        if isObject { _ = try readName() }
+        if isObject { _ = try readMemberName() }
         try skipValue(depth: depth + 1, depthMax: depthMax)
-      } while try hasMore(before: end)
-    } else if !accept(word: "true"), !accept(word: "false"), !accept(word: "null") {
-      guard readNumber() != nil else { throw expected("a JSON value") }
+      } while try hasMoreElements(before: end)
+    } else if !consumeIfNext(word: "true"), !consumeIfNext(word: "false"), !consumeIfNext(word: "null") {
+      guard readNumber() != nil else { throw expectationError("a JSON value") }
     }
   }
 }

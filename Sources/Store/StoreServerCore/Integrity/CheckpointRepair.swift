@@ -20,7 +20,7 @@ public struct CheckpointRepair {
   private let loader: StateLoader
   private let peers: [NodeID]
   /// The local checkpoint, or nil if its manifest is damaged.
-  private var local: Files?
+  private var local: CheckpointFiles?
   /// Segments whose files on this disk have been verified.
   private var intact: Set<SegmentID> = []
   private var transfer = Transfer()
@@ -29,7 +29,7 @@ public struct CheckpointRepair {
   private var outdated: Set<NodeID> = []
   private var effects: [MemberEffect] = []
 
-  private struct Files {
+  private struct CheckpointFiles {
     let manifest: CheckpointManifest
     let segments: [SegmentID]
   }
@@ -54,12 +54,12 @@ public struct CheckpointRepair {
     (self.configuration, self.peers, self.disk, self.loader) = (configuration, peers, disk, loader)
     do {
       let manifest = try loader.loadManifest()
-      local = Files(
+      local = CheckpointFiles(
         manifest: manifest, segments: try KeySpaceRestorer.segments(of: manifest.state))
     } catch {
       local = nil
     }
-    _ = missing(of: local?.segments ?? [])
+    _ = missingSegments(of: local?.segments ?? [])
   }
 
   /// Handles a tick, a new connection or a frame, and returns `.send` effects.
@@ -70,11 +70,11 @@ public struct CheckpointRepair {
       transfer.idleTicks += 1
       if transfer.idleTicks >= configuration.electionTicks * (transfer.target == nil ? 1 : 3) {
         (attempts, transfer) = (attempts + 1, Transfer())
-        fetch()
+        requestNextChunks()
       }
     } else if case .connected(let peer) = event {
       send(.damaged, to: peer)
-      if peer == source { fetch() }
+      if peer == source { requestNextChunks() }
     } else if case .received(let bytes, let peer) = event {
       try receive(bytes, from: peer)
     }
@@ -85,7 +85,7 @@ public struct CheckpointRepair {
     effects.append(.send([frame.encoded()], to: peer))
   }
 
-  private mutating func fetch() {
+  private mutating func requestNextChunks() {
     transfer.expectedChunks = configuration.limits.snapshotChunksInFlight
     let index = outdated.remove(source) == nil ? transfer.sourceIndex : LogIndex(.max)
     send(
@@ -95,11 +95,11 @@ public struct CheckpointRepair {
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) throws(MemberError) {
     guard let frame = try? PeerFrame(decoding: bytes) else { return }
-    if case .fetch(_, let file, let offset) = frame { return serve(file, from: offset, to: peer) }
+    if case .fetch(_, let file, let offset) = frame { return sendFileChunks(file, from: offset, to: peer) }
     guard peer == source else { return }
     if case .snapshotExpired = frame {
       transfer = Transfer()
-      return fetch()
+      return requestNextChunks()
     }
     guard case .chunk(_, let file, let offset, let total, let chunk) = frame,
       file == transfer.file, offset == transfer.buffer.count,
@@ -108,42 +108,42 @@ public struct CheckpointRepair {
     transfer.buffer.write(chunk)
     (transfer.idleTicks, transfer.expectedChunks) = (0, transfer.expectedChunks - 1)
     if transfer.buffer.count >= total {
-      try received(file: transfer.buffer.take())
+      try handleReceived(file: transfer.buffer.take())
     } else if transfer.expectedChunks <= 0 {
-      fetch()
+      requestNextChunks()
     }
   }
 
   /// Serves intact files, so that members with damage in different files repair each other.
-  private mutating func serve(_ file: Bytes, from offset: UInt64, to peer: NodeID) {
+  private mutating func sendFileChunks(_ file: Bytes, from offset: UInt64, to peer: NodeID) {
     guard let local else { return }
     let id = local.segments.first { Bytes($0.fileName) == file }
     guard let content = file.isEmpty ? local.manifest.encoded() : id.flatMap(loader.readSegment)
     else { return }
     let index = local.manifest.snapshot.last.index
-    for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
+    for frame in configuration.limits.snapshotChunkFrames(of: content, named: file, from: offset, in: index) {
       send(frame, to: peer)
     }
   }
 
   /// An unusable file is dropped, and the timeout then selects the next peer.
-  private mutating func received(file bytes: Bytes) throws(MemberError) {
+  private mutating func handleReceived(file bytes: Bytes) throws(MemberError) {
     try loader.perform([.makeDirectory(MemberDirectory.checkpoints)])
     if let id = transfer.missing.last {
       guard id.matches(bytes) else { return }
       try loader.replaceSegment(id, with: bytes)
       intact.insert(transfer.missing.removeLast())
     } else if let (manifest, segments) = SnapshotReceiver.decodeManifest(bytes) {
-      guard let target = try target(for: Files(manifest: manifest, segments: segments)) else {
+      guard let target = try checkpointToInstall(for: CheckpointFiles(manifest: manifest, segments: segments)) else {
         outdated.insert(source)
         return
       }
       transfer = Transfer(
         target: target.manifest, sourceIndex: manifest.snapshot.last.index,
-        missing: missing(of: target.segments))
+        missing: missingSegments(of: target.segments))
     }
     guard var manifest = transfer.target else { return }
-    guard transfer.missing.isEmpty else { return fetch() }
+    guard transfer.missing.isEmpty else { return requestNextChunks() }
     manifest.durableFloor = local?.manifest.durableFloor ?? .zero
     try loader.perform([.syncDirectory(nil)] + configuration.writeOperations(manifest))
     isFinished = true
@@ -151,7 +151,7 @@ public struct CheckpointRepair {
 
   /// Chooses the local checkpoint if the source has all its missing segments. Otherwise it chooses
   /// the source's checkpoint, unless that would lose entries.
-  private func target(for remote: Files) throws(MemberError) -> Files? {
+  private func checkpointToInstall(for remote: CheckpointFiles) throws(MemberError) -> CheckpointFiles? {
     if let local, intact.union(remote.segments).isSuperset(of: local.segments) { return local }
     let last = remote.manifest.snapshot.last
     guard last.index > .zero else { return nil }
@@ -167,7 +167,7 @@ public struct CheckpointRepair {
     return log.entries.contains { $0.id == localLast } ? remote : nil
   }
 
-  private mutating func missing(of segments: [SegmentID]) -> [SegmentID] {
+  private mutating func missingSegments(of segments: [SegmentID]) -> [SegmentID] {
     for id in segments where !intact.contains(id) && loader.readSegment(id) != nil {
       intact.insert(id)
     }

@@ -4,7 +4,7 @@ import Raft
 import WAL
 
 /// The result of verifying a stopped member's checkpoint and log. The check only reads.
-public struct DirectoryCheck: Sendable {
+public struct DirectoryCheckResult: Sendable {
   /// Each damaged checkpoint file, and the first damage in the log.
   public private(set) var errors: [MemberError] = []
   public private(set) var segmentCount = 0
@@ -17,14 +17,14 @@ public struct DirectoryCheck: Sendable {
 
   /// Reads all files. Blocks. `mark` and `map` are those of `StoreMember.recover`.
   public init(
-    _ configuration: MemberConfiguration, on disk: any Disk, mark: AppliedMark?,
+    _ configuration: MemberConfiguration, on disk: any Disk, mark: AppliedEntryMark?,
     map: @escaping (FilePath) -> (any MappedFile)?
   ) {
     var loader = StateLoader(configuration, disk, map: map)
-    let manifest = attempt { () throws(MemberError) in try loader.loadManifest() }
+    let manifest = recordingError { () throws(MemberError) in try loader.loadManifest() }
     if let manifest { checkSegments(of: manifest, loader) }
     let durableFloor =
-      LogEnd.read(from: disk) ?? manifest.map { loader.durableFloor(for: mark, after: $0) } ?? .zero
+      LogEndFile.read(from: disk) ?? manifest.map { loader.minimumDurablePosition(for: mark, after: $0) } ?? .zero
     // Without a manifest, a checkpoint after all entries still lets the checksums be verified.
     let last = manifest?.snapshot.last ?? EntryID(term: .zero, index: LogIndex(1 << 62))
     let log = WALInspection(
@@ -33,7 +33,7 @@ public struct DirectoryCheck: Sendable {
     (entryCount, hasTornWrite) = (log.entries.count, log.tornPosition != nil)
     if let error = log.error { errors.append(.log(error)) }
     guard let manifest, errors.isEmpty else { return }
-    state = attempt { () throws(MemberError) in
+    state = recordingError { () throws(MemberError) in
       var keySpace = try loader.loadKeySpace(manifest.state)
       for entry in log.entries {
         try StoreMember.replay(configuration.decrypted(entry), on: &keySpace)
@@ -46,14 +46,14 @@ public struct DirectoryCheck: Sendable {
     do throws(KVFormatError) {
       for id in try KeySpaceRestorer.segments(of: manifest.state) {
         segmentCount += 1
-        _ = attempt { () throws(MemberError) in try loader.verifiedSegment(id) }
+        _ = recordingError { () throws(MemberError) in try loader.verifiedSegment(id) }
       }
     } catch {
       errors.append(.state(error))
     }
   }
 
-  private mutating func attempt<Value>(_ body: () throws(MemberError) -> Value) -> Value? {
+  private mutating func recordingError<Value>(_ body: () throws(MemberError) -> Value) -> Value? {
     do {
       return try body()
     } catch {

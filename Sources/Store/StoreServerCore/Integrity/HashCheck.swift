@@ -13,7 +13,7 @@ struct HashPoint: Equatable {
 ///
 /// It detects data that passes its checksums but differs from the other members. Each member runs
 /// the check for itself, so a leader with wrong data cannot declare the others corrupt.
-struct HashCheck {
+struct HashCheckState {
   struct Round {
     let point: HashPoint
     let startedAt: Instant
@@ -48,7 +48,7 @@ struct HashCheck {
 
   /// Call after an import, which can extend the last revision, and after loading a checkpoint,
   /// which may contain one. The hash of that revision at an earlier index is then unknown.
-  mutating func invalidate(before index: LogIndex) {
+  mutating func invalidateHashes(before index: LogIndex) {
     (firstIndex, cached, computations, round) = (index, nil, [], nil)
   }
 

@@ -18,7 +18,7 @@ extension StoreMember {
   public var activeFiles: [StoredFile] {
     log.extents.map { StoredFile(path: $0.file, content: .log($0)) } + [
       StoredFile(path: CheckpointManifest.file, content: .manifest(configuration.encryption)),
-      StoredFile(path: LogEnd.file, content: .logEnd),
+      StoredFile(path: LogEndFile.file, content: .logEnd),
     ]
   }
 
@@ -27,12 +27,12 @@ extension StoreMember {
     activeFiles
       + checkpoint.stored.segments.map {
         StoredFile(
-          path: CheckpointManifest.file($0), content: .segment($0, configuration.encryption))
+          path: CheckpointManifest.segmentFilePath($0), content: .segment($0, configuration.encryption))
       }
   }
 
   /// Stops the member, unless the file has been released since it was listed.
-  mutating func fileFailedVerification(_ path: FilePath) {
+  mutating func handleVerificationFailure(_ path: FilePath) {
     // A snapshot transfer may overwrite segment files. The next pass checks them again.
     if snapshots.isReceiving, path.directory == MemberDirectory.checkpoints { return }
     if storedFiles.contains(where: { $0.path == path }) { output.stop(.damaged(path)) }
@@ -57,12 +57,12 @@ extension StoreMember {
       .makeDirectory(configuration.wal.directory), .makeDirectory(MemberDirectory.checkpoints),
       .syncDirectory(nil),
     ]
-    try loader.perform(directories + log.replacement(after: base, entries))
+    try loader.perform(directories + log.replacementOperations(after: base, entries))
     // State that was computed from damaged data must not be saved.
     guard keySpace.damagedSegment == nil else { return }
-    let content = keySpace.checkpoint()
+    let content = keySpace.makeCheckpoint()
     for id in content.segments where loader.readSegment(id) == nil {
-      if let bytes = keySpace.segment(id) { try loader.replaceSegment(id, with: bytes) }
+      if let bytes = keySpace.copyOfSegment(id) { try loader.replaceSegment(id, with: bytes) }
     }
     let manifest = CheckpointManifest(
       snapshot: raft.snapshotMetadata(at: applied.index), durableFloor: log.durable,

@@ -85,7 +85,7 @@ extension StoreMember {
 
   private mutating func endHashRound(isConfirmed: Bool) {
     let period = configuration.limits.hashCheckPeriod
-    let delay = isConfirmed ? period : min(period, HashCheck.retryPeriod)
+    let delay = isConfirmed ? period : min(period, HashCheckState.retryPeriod)
     hashCheck.endRound(of: configuration.id, nextDue: now.instant + delay, into: &output)
   }
 }

@@ -5,8 +5,8 @@ import WAL
 /// A file that a running member needs for its next start, with the content it must have.
 public struct StoredFile: Sendable {
   enum Content {
-    case segment(SegmentID, Encryption)
-    case manifest(Encryption)
+    case segment(SegmentID, EncryptionAtRest)
+    case manifest(EncryptionAtRest)
     case log(WALExtent)
     /// The file is updated in place, so only its size is checked.
     case logEnd
@@ -21,7 +21,7 @@ public struct StoredFile: Sendable {
     case .segment(let id, _): id.length
     case .manifest: 1
     case .log(let extent): extent.end.offset
-    case .logEnd: UInt64(LogEnd.bytes)
+    case .logEnd: UInt64(LogEndFile.bytes)
     }
   }
 
@@ -33,11 +33,11 @@ public struct StoredFile: Sendable {
     do {
       switch content {
       case .segment(let id, let encryption):
-        guard size - id.length <= Encryption.overheadBytesMax else { return false }
-        return id.matches(try encryption.open(read(0, Int(size)), of: path))
+        guard size - id.length <= EncryptionAtRest.overheadBytesMax else { return false }
+        return id.matches(try encryption.decrypt(read(0, Int(size)), of: path))
       case .manifest(let encryption):
         guard size <= SnapshotReceiver.manifestBytesMax else { return false }
-        _ = try CheckpointManifest(decoding: encryption.open(read(0, Int(size)), of: path))
+        _ = try CheckpointManifest(decoding: encryption.decrypt(read(0, Int(size)), of: path))
         return true
       case .log(let extent): return try extent.isIntact(read: read)
       case .logEnd: return true

@@ -27,7 +27,7 @@ struct LockCall {
     case observing(leader: Bytes?, revision: Int64)
   }
 
-  let method: Method
+  let method: RPCMethod
   let identity: ClientIdentity?
   var phase = Phase.checking
   var queue = LockQueue(name: Bytes())

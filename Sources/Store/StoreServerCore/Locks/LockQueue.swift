@@ -14,7 +14,7 @@ struct LockQueue {
 
   /// Creates the lease's key, or reads it if it exists. A candidate's new value replaces its old
   /// one.
-  func joining(lease: Int64, value: Bytes?) -> TxnRequest {
+  func enqueueTransaction(lease: Int64, value: Bytes?) -> TxnRequest {
     let key = key(of: lease)
     let put = RequestOp(request: .put(PutRequest(key: key, value: value ?? Bytes(), lease: lease)))
     // Reading the prefix makes a client without read permission fail before its key is created.
@@ -26,22 +26,22 @@ struct LockQueue {
       existing.append(RequestOp(request: .txn(TxnRequest(compare: [isSame], failure: [put]))))
     }
     return TxnRequest(
-      compare: [Self.isCreated(key, at: 0)], success: [put, RequestOp(request: .range(count))],
+      compare: [Self.createRevisionComparison(key, at: 0)], success: [put, RequestOp(request: .range(count))],
       failure: existing)
   }
 
   /// Deletes a contender's key, unless it holds the lock by now. The client may have repeated its
   /// call with the same lease at another member, and have been granted the lock there.
-  func leaving(_ key: Bytes, createRevision: Int64) -> TxnRequest {
+  func dequeueTransaction(_ key: Bytes, createRevision: Int64) -> TxnRequest {
     let isOldest = Compare(
       result: .greater, target: .create, key: prefix, rangeEnd: KeyRanges.end(ofPrefix: prefix),
       targetUnion: .createRevision(createRevision - 1))
-    let delete = RequestOp(request: .txn(Self.deleting(key, createRevision: createRevision)))
+    let delete = RequestOp(request: .txn(Self.deleteTransaction(key, createRevision: createRevision)))
     return TxnRequest(compare: [isOldest], failure: [delete])
   }
 
   /// Reads the newest of the keys that are older than this revision.
-  func predecessor(of createRevision: Int64) -> RangeRequest {
+  func predecessorRequest(of createRevision: Int64) -> RangeRequest {
     var request = RangeRequest(prefix: prefix)
     (request.sortTarget, request.sortOrder, request.limit) = (.create, .descend, 1)
     (request.maxCreateRevision, request.keysOnly) = (createRevision - 1, true)
@@ -49,29 +49,29 @@ struct LockQueue {
   }
 
   /// Reads the oldest key at a revision; 0 is the current one.
-  func leader(at revision: Int64 = 0) -> RangeRequest {
+  func leaderRequest(at revision: Int64 = 0) -> RangeRequest {
     var request = RangeRequest(prefix: prefix)
     (request.sortTarget, request.sortOrder, request.limit) = (.create, .ascend, 1)
     request.revision = revision
     return request
   }
 
-  static func deleting(_ key: Bytes, createRevision: Int64?) -> TxnRequest {
+  static func deleteTransaction(_ key: Bytes, createRevision: Int64?) -> TxnRequest {
     TxnRequest(
-      compare: createRevision.map { [isCreated(key, at: $0)] } ?? [],
+      compare: createRevision.map { [createRevisionComparison(key, at: $0)] } ?? [],
       success: [RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))])
   }
 
-  static func proclaiming(_ value: Bytes, as leader: LeaderKey) -> TxnRequest {
+  static func proclaimTransaction(_ value: Bytes, as leader: LeaderKey) -> TxnRequest {
     let put = PutRequest(
       key: leader.key, value: value, lease: leader.lease, ignoreLease: leader.lease == 0)
     // No key has the revision 0, which would compare equal for a missing key.
     return TxnRequest(
-      compare: [isCreated(leader.key, at: leader.rev == 0 ? -1 : leader.rev)],
+      compare: [createRevisionComparison(leader.key, at: leader.rev == 0 ? -1 : leader.rev)],
       success: [RequestOp(request: .put(put))])
   }
 
-  private static func isCreated(_ key: Bytes, at revision: Int64) -> Compare {
+  private static func createRevisionComparison(_ key: Bytes, at revision: Int64) -> Compare {
     Compare(target: .create, key: key, targetUnion: .createRevision(revision))
   }
 }

@@ -8,30 +8,30 @@ import WAL
 /// caller's identity, so permissions apply and members of older versions need no new command.
 extension StoreMember {
   mutating func handleLockCall(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     var call = LockCall(method: method, identity: identity)
     var write: TxnRequest?
     if method == .lock || method == .campaign {
       // A LockRequest is a CampaignRequest without the value.
-      let request: CampaignRequest = try RequestCheck.decode(body)
+      let request: CampaignRequest = try RequestValidator.decode(body)
       (call.queue, call.lease) = (LockQueue(name: Bytes(request.name.array)), request.lease)
       if method == .campaign { call.value = Bytes(request.value.array) }
     } else if method == .unlock {
-      let request: UnlockRequest = try RequestCheck.decode(body)
-      write = LockQueue.deleting(request.key, createRevision: nil)
+      let request: UnlockRequest = try RequestValidator.decode(body)
+      write = LockQueue.deleteTransaction(request.key, createRevision: nil)
     } else if method == .proclaim || method == .resign {
       // A ResignRequest is a ProclaimRequest without the value.
-      let request: ProclaimRequest = try RequestCheck.decode(body)
+      let request: ProclaimRequest = try RequestValidator.decode(body)
       guard let leader = request.leader else {
         return output.end(origin, .leaderKeyMissing)
       }
       write =
         method == .proclaim
-        ? LockQueue.proclaiming(request.value, as: leader)
-        : LockQueue.deleting(leader.key, createRevision: leader.rev)
+        ? LockQueue.proclaimTransaction(request.value, as: leader)
+        : LockQueue.deleteTransaction(leader.key, createRevision: leader.rev)
     } else {
-      let request: LeaderRequest = try RequestCheck.decode(body)
+      let request: LeaderRequest = try RequestValidator.decode(body)
       call.queue = LockQueue(name: Bytes(request.name.array))
     }
     lockCalls[origin] = call
@@ -40,7 +40,7 @@ extension StoreMember {
       guard method == .lock || method == .campaign else {
         return member.enqueueRead(.lockQueue, origin, identity)
       }
-      try call.lease == 0 ? member.grantLease(for: origin) : member.join(call, for: origin)
+      try call.lease == 0 ? member.grantLease(for: origin) : member.joinLockQueue(call, for: origin)
     }
   }
 
@@ -65,15 +65,15 @@ extension StoreMember {
     try proposePut(.leaseGrant, request.encoded, lockCalls[origin]?.identity, for: .lock(origin))
   }
 
-  private mutating func join(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
-    try propose(call.queue.joining(lease: call.lease, value: call.value), in: .joining, for: origin)
+  private mutating func joinLockQueue(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
+    try propose(call.queue.enqueueTransaction(lease: call.lease, value: call.value), in: .joining, for: origin)
   }
 
   private mutating func propose(
     _ request: TxnRequest, in phase: LockCall.Phase, for origin: RequestOrigin
   ) throws(KVError) {
     let (body, identity) = (request.encoded, lockCalls[origin]?.identity)
-    _ = try RequestCheck.transaction(body, operationsMax: .max)
+    _ = try RequestValidator.decodeValidTransaction(body, operationsMax: .max)
     guard body.count <= configuration.limits.requestBytesMax else {
       return failLockCall(origin, .requestTooLarge)
     }
@@ -83,13 +83,13 @@ extension StoreMember {
   }
 
   /// Continues a call whose write was applied.
-  mutating func lockWriteApplied(_ response: Bytes, for origin: RequestOrigin) {
+  mutating func handleLockWriteApplied(_ response: Bytes, for origin: RequestOrigin) {
     continueLockCall(origin) { (member, call) throws(KVError) in
       guard call.phase != .granting else {
         member.lockCalls[origin]?.ownsLease = true
-        return try call.isAbandoned ? member.leave(origin) : member.join(call, for: origin)
+        return try call.isAbandoned ? member.leaveLockQueue(origin) : member.joinLockQueue(call, for: origin)
       }
-      let result: TxnResponse = try RequestCheck.decode(response)
+      let result: TxnResponse = try RequestValidator.decode(response)
       guard call.phase == .joining else {
         guard result.succeeded || call.method != .proclaim else {
           return member.failLockCall(origin, .notElectionLeader)
@@ -102,7 +102,7 @@ extension StoreMember {
         createRevision = existing.kvs.first?.createRevision
       }
       member.lockCalls[origin]?.createRevision = createRevision
-      if call.isAbandoned { return member.leave(origin) }
+      if call.isAbandoned { return member.leaveLockQueue(origin) }
       member.lockCalls[origin]?.phase = .checking
       // The applied state includes this call's own write, so it is current enough.
       member.enqueueRead(.lockQueue, origin, call.identity, isSerializable: true)
@@ -115,18 +115,18 @@ extension StoreMember {
   mutating func checkLockQueue(for origin: RequestOrigin) {
     continueLockCall(origin) { (member, call) throws(KVError) in
       guard let createRevision = call.createRevision else {
-        return try member.readLeader(call, for: origin)
+        return try member.readElectionLeader(call, for: origin)
       }
       guard
-        try member.read(RangeRequest(key: call.key), for: call)?.createRevision == createRevision
+        try member.readFirstKey(RangeRequest(key: call.key), for: call)?.createRevision == createRevision
       else {
         return member.failLockCall(
           origin, call.method == .lock ? .sessionExpired : .notElectionLeader)
       }
-      if let predecessor = try member.read(call.queue.predecessor(of: createRevision), for: call) {
+      if let predecessor = try member.readFirstKey(call.queue.predecessorRequest(of: createRevision), for: call) {
         member.lockCalls[origin]?.phase = .waiting
         let watch = WatchCreateRequest(key: predecessor.key, filters: [.noput])
-        return member.watch(watch, for: origin, as: call.identity)
+        return member.openLockWatch(watch, for: origin, as: call.identity)
       }
       let header = member.header
       guard call.method == .campaign else {
@@ -139,18 +139,18 @@ extension StoreMember {
   }
 
   /// Returns the first key of a range in the applied state.
-  func read(_ request: RangeRequest, for call: LockCall) throws(KVError) -> KeyValue? {
+  func readFirstKey(_ request: RangeRequest, for call: LockCall) throws(KVError) -> KeyValue? {
     var buffer = ByteBuffer()
-    try keySpace.range(request, identity: call.identity, header: header, into: &buffer)
-    return try RequestCheck.decode(buffer.take(), as: RangeResponse.self).kvs.first
+    try keySpace.writeRangeResponse(request, identity: call.identity, header: header, into: &buffer)
+    return try RequestValidator.decode(buffer.take(), as: RangeResponse.self).kvs.first
   }
 
   /// Continues a call whose watch has a response.
-  mutating func lockWatchResponded(_ bytes: Bytes, for origin: RequestOrigin) {
+  mutating func handleLockWatchResponse(_ bytes: Bytes, for origin: RequestOrigin) {
     continueLockCall(origin) { (member, call) throws(KVError) in
-      let response: WatchResponse = try RequestCheck.decode(bytes)
+      let response: WatchResponse = try RequestValidator.decode(bytes)
       guard response.canceled || !response.events.isEmpty else { return }
-      guard call.phase == .waiting else { return try member.observe(response, for: origin) }
+      guard call.phase == .waiting else { return try member.sendLeaderChanges(response, for: origin) }
       member.closeWatches(origin)
       member.lockCalls[origin]?.phase = .checking
       if member.configuration.wal.plantedBug.is(.lockGrantedEarly) {
@@ -172,25 +172,25 @@ extension StoreMember {
   mutating func failLockCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
     guard lockCalls[origin] != nil else { return }
     output.end(origin, status.forLockService)
-    leave(origin)
+    leaveLockQueue(origin)
   }
 
   /// Handles a disconnected client. A key or lease from a pending write is removed once it is
   /// applied.
   mutating func abandonLockCall(_ origin: RequestOrigin) {
     guard let call = lockCalls[origin] else { return }
-    guard call.phase == .granting || call.phase == .joining else { return leave(origin) }
+    guard call.phase == .granting || call.phase == .joining else { return leaveLockQueue(origin) }
     lockCalls[origin]?.isAbandoned = true
   }
 
   /// Ends a call without the lock, and removes its key so that it does not block others.
-  private mutating func leave(_ origin: RequestOrigin) {
+  private mutating func leaveLockQueue(_ origin: RequestOrigin) {
     guard let call = lockCalls.removeValue(forKey: origin) else { return }
     closeWatches(origin)
     if call.ownsLease {
       propose(.leaseRevoke, LeaseRevokeRequest(id: call.lease).encoded, call.identity, for: .system)
     } else if let createRevision = call.createRevision {
-      let request = call.queue.leaving(call.key, createRevision: createRevision)
+      let request = call.queue.dequeueTransaction(call.key, createRevision: createRevision)
       propose(.transaction, request.encoded, call.identity, for: .system)
     }
   }

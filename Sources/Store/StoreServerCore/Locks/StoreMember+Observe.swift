@@ -5,24 +5,24 @@ import Protobuf
 
 /// The Election methods that report the leader: Leader and Observe.
 extension StoreMember {
-  mutating func readLeader(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
-    let leader = try read(call.queue.leader(), for: call)
+  mutating func readElectionLeader(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
+    let leader = try readFirstKey(call.queue.leaderRequest(), for: call)
     guard call.method == .observe else {
       guard let leader else { return failLockCall(origin, .noElectionLeader) }
       return finishLockCall(origin, with: LeaderResponse(header: header, kv: leader))
     }
     sendLeader(leader, at: keySpace.revision, to: origin)
-    watch(WatchCreateRequest(prefix: call.queue.prefix), for: origin, as: call.identity)
+    openLockWatch(WatchCreateRequest(prefix: call.queue.prefix), for: origin, as: call.identity)
   }
 
   /// Sends every new leader and every new value of the leader, in order.
-  mutating func observe(_ response: WatchResponse, for origin: RequestOrigin) throws(KVError) {
+  mutating func sendLeaderChanges(_ response: WatchResponse, for origin: RequestOrigin) throws(KVError) {
     guard let call = lockCalls[origin], case .observing(var leader, let handled) = call.phase else {
       return
     }
     guard !response.canceled else {
       // Fails with the cause if the client has lost its permission.
-      _ = try read(call.queue.leader(), for: call)
+      _ = try readFirstKey(call.queue.leaderRequest(), for: call)
       return failLockCall(origin, .compacted)
     }
     var skipped = handled
@@ -32,7 +32,7 @@ extension StoreMember {
       var next: KeyValue? = pair
       if event.type == .delete {
         skipped = max(pair.modRevision, keySpace.compactRevision)
-        next = try read(call.queue.leader(at: skipped), for: call)
+        next = try readFirstKey(call.queue.leaderRequest(at: skipped), for: call)
       }
       leader = next?.key
       sendLeader(next, at: max(skipped, pair.modRevision), to: origin)

@@ -2,19 +2,19 @@ import Base
 import Raft
 
 /// The durable term and log index of a member. Neither decreases unless the disk is rolled back.
-struct DiskPosition: Equatable {
+struct DurableRaftPosition: Equatable {
   var term = Term.zero
   /// A durable log index. In a watermark it is also committed, so no leader can truncate it.
   var index = LogIndex.zero
 
-  func isBehind(_ other: DiskPosition) -> Bool { term < other.term || index < other.index }
+  func isBehind(_ other: DurableRaftPosition) -> Bool { term < other.term || index < other.index }
 }
 
 /// A disk position that a member has reported to its peers, and must never fall behind.
 struct DiskWatermark: Equatable {
   /// A random number that identifies the process that reported the watermark.
   let incarnation: UInt64
-  let position: DiskPosition
+  let position: DurableRaftPosition
 
   /// Returns whether a different process of the member started with a disk behind this watermark.
   func isViolated(by startup: DiskWatermark) -> Bool {
@@ -30,12 +30,12 @@ struct DiskWatermark: Equatable {
 
 extension DiskWatermark {
   /// A watermark that no disk violates, used for a peer without a recorded one.
-  static let empty = DiskWatermark(incarnation: 0, position: DiskPosition())
+  static let empty = DiskWatermark(incarnation: 0, position: DurableRaftPosition())
 
   init(from reader: inout ByteReader) throws(ByteReaderError) {
     incarnation = try reader.readInteger(littleEndian: UInt64.self)
     let term = Term(try reader.readInteger(littleEndian: UInt64.self))
     let index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
-    position = DiskPosition(term: term, index: index)
+    position = DurableRaftPosition(term: term, index: index)
   }
 }

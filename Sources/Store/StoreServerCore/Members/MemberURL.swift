@@ -50,7 +50,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   }
 
   /// Returns the valid peer URLs of a member.
-  public static func all(of member: Member) -> [MemberURL] {
+  public static func peerURLs(of member: Member) -> [MemberURL] {
     member.peerURLs.compactMap { text in
       // The replicated member list has only valid URLs, but a peer may send others.
       try? MemberURL(parsing: text)
@@ -58,7 +58,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   }
 
   /// Whether these are valid peer URLs for a member: 1 to 16, each in canonical form.
-  static func areValid(_ texts: [String]) -> Bool {
+  static func areValidPeerURLs(_ texts: [String]) -> Bool {
     (try? (1...16).contains(texts.count)
       && texts.allSatisfy { try MemberURL(parsing: $0).text == $0 && $0.utf8.count <= 300 })
       ?? false

@@ -12,7 +12,7 @@ struct MembershipState {
   /// The latest member list that this member has applied or received, with the names that it knows.
   var memberList: MemberList
   /// The peers that were last passed to the server, by the effect `peers` or at startup.
-  var peers = Peers()
+  var peers = PeerSet()
   /// Whether the peers and the Raft configuration must be recomputed.
   var isChanged = true
   /// Whether this member was removed, and is no longer needed to commit its removal.
@@ -25,12 +25,12 @@ struct MembershipState {
 
 /// A client call that gets its response once the change has taken effect in the cluster.
 struct PendingMembershipChange {
-  enum Goal {
+  enum RequestedChange {
     case change(MemberChange)
     case leader(NodeID)
   }
 
   let origin: RequestOrigin
-  let goal: Goal
+  let goal: RequestedChange
   let deadline: Instant
 }

@@ -12,11 +12,11 @@ struct PeerLiveness {
     for peer in progress where peer.isActive { lastActive[peer.id] = now }
   }
 
-  mutating func disconnected(_ peer: NodeID) {
+  mutating func recordDisconnect(_ peer: NodeID) {
     if !disconnectedPeers.contains(peer) { disconnectedPeers.append(peer) }
   }
 
-  mutating func received(from peer: NodeID) {
+  mutating func recordMessage(from peer: NodeID) {
     if !disconnectedPeers.isEmpty { disconnectedPeers.removeAll { $0 == peer } }
   }
 

@@ -58,7 +58,7 @@ public struct PeerWatermarks {
   }
 
   /// Drops the watermarks of former members, and returns the operations that persist the rest.
-  mutating func write(keeping members: [NodeID]) -> [DiskOperation] {
+  mutating func persistOperations(keeping members: [NodeID]) -> [DiskOperation] {
     watermarks = watermarks.filter { members.contains($0.key) }
     let sorted = watermarks.sorted { $0.key < $1.key }.prefix(MembershipValidator.membersMax)
     var buffer = ByteBuffer()

@@ -3,7 +3,7 @@ public import EtcdAPI
 public import KVStore
 
 /// The members that this member exchanges frames with.
-public struct Peers: Equatable, Sendable {
+public struct PeerSet: Equatable, Sendable {
   /// The latest known member list, which the member uses to find its peers at the next start.
   public var memberList = MemberList()
   /// The members that are removed from the list, but are still in the Raft configuration.

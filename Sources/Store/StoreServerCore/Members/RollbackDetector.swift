@@ -39,7 +39,7 @@ struct RollbackDetector {
 
   /// Returns the frame for a peer. `index` is the last one that is committed and durable.
   func frame(for peer: NodeID, index: LogIndex) -> PeerFrame {
-    let position = DiskPosition(term: durableTerm, index: index)
+    let position = DurableRaftPosition(term: durableTerm, index: index)
     let own = DiskWatermark(incarnation: startup.incarnation, position: position)
     return .watermarks(own, startup: startup, receiver: watermarks[peer] ?? .empty)
   }
@@ -63,6 +63,6 @@ struct RollbackDetector {
   ) {
     guard watermarks.isChanged, now >= nextWrite else { return }
     nextWrite = now + period
-    output.submit(watermarks.write(keeping: members), .housekeeping)
+    output.submit(watermarks.persistOperations(keeping: members), .housekeeping)
   }
 }

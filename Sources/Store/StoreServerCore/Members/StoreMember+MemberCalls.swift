@@ -8,12 +8,12 @@ import Raft
 /// MoveLeader.
 extension StoreMember {
   mutating func handleMemberChange(
-    _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
     let change = try decodeChange(requestedBy: method, body)
     let needsURLs = change.action == .add || change.action == .update
-    if needsURLs, !MemberURL.areValid(change.member.peerURLs) {
+    if needsURLs, !MemberURL.areValidPeerURLs(change.member.peerURLs) {
       return output.end(origin, .invalidMemberURLs)
     }
     guard isSupportedByAllMembers(change) else {
@@ -23,18 +23,18 @@ extension StoreMember {
   }
 
   private mutating func decodeChange(
-    requestedBy method: Method, _ body: Bytes
+    requestedBy method: RPCMethod, _ body: Bytes
   ) throws(KVError) -> MemberChange {
     var member = Member()
     if method == .memberAdd {
-      let request: MemberAddRequest = try RequestCheck.decode(body)
+      let request: MemberAddRequest = try RequestValidator.decode(body)
       member.id = random.next() | 1
       member.peerURLs = request.peerURLs.sorted()
       member.isLearner = request.isLearner
       return MemberChange(.add, member)
     }
     // Remove and promote requests are encoded like an update request without URLs.
-    let request: MemberUpdateRequest = try RequestCheck.decode(body)
+    let request: MemberUpdateRequest = try RequestValidator.decode(body)
     member.id = request.id
     if method == .memberUpdate { member.peerURLs = request.peerURLs.sorted() }
     let action: MemberChange.Action =
@@ -50,13 +50,13 @@ extension StoreMember {
       change.action == .replace ? RollbackDetector.format : KVCommand.Kind.memberChange.format
     let isLeaving = change.action == .remove || change.action == .replace
     return reportedMemberList.members.map { NodeID($0.id) }.allSatisfy { id in
-      (isLeaving && id == change.id && id != raft.leader) || format(of: id) >= needed
+      (isLeaving && id == change.id && id != raft.leader) || supportedLogFormat(of: id) >= needed
     }
   }
 
   /// Returns the command, with the leader's verdict if it is a membership change. Returns nil if it
   /// must not enter the log.
-  func validated(_ command: KVCommand) -> KVCommand? {
+  func addingMembershipVerdict(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
       return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
@@ -76,25 +76,25 @@ extension StoreMember {
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
-    let target = NodeID(try RequestCheck.decode(body, as: MoveLeaderRequest.self).targetID)
+    let target = NodeID(try RequestValidator.decode(body, as: MoveLeaderRequest.self).targetID)
     guard raft.role == .leader else { return output.end(origin, .notLeader) }
     guard raft.configuration.voters.contains(target) else {
       return output.end(origin, .badLeaderTransferee)
     }
     stepRaft(.transferLeadership(to: target))
-    wait(for: .leader(target), respondingTo: origin)
+    addPendingChange(for: .leader(target), respondingTo: origin)
   }
 
   // MARK: - Responses
 
-  mutating func wait(for goal: PendingMembershipChange.Goal, respondingTo origin: RequestOrigin) {
+  mutating func addPendingChange(for goal: PendingMembershipChange.RequestedChange, respondingTo origin: RequestOrigin) {
     membership.pendingChanges.append(
       PendingMembershipChange(origin: origin, goal: goal, deadline: requestDeadline))
   }
 
   mutating func respondToPendingChanges() {
     for pendingChange in exchange(&membership.pendingChanges, with: []) {
-      if isReached(pendingChange.goal) {
+      if hasTakenEffect(pendingChange.goal) {
         let start = output.reply.buffer.count
         output.reply.buffer.write(response(to: pendingChange.goal))
         output.respond(to: pendingChange.origin, from: start)
@@ -108,7 +108,7 @@ extension StoreMember {
 
   /// Whether the change has taken effect. After the response, the client may shut down a removed
   /// member or rely on a promoted member's vote.
-  private func isReached(_ goal: PendingMembershipChange.Goal) -> Bool {
+  private func hasTakenEffect(_ goal: PendingMembershipChange.RequestedChange) -> Bool {
     let applied = membership.configuration
     switch goal {
     case .leader(let id): return raft.leader == id
@@ -123,7 +123,7 @@ extension StoreMember {
     }
   }
 
-  private func response(to goal: PendingMembershipChange.Goal) -> Bytes {
+  private func response(to goal: PendingMembershipChange.RequestedChange) -> Bytes {
     // etcd's response to MoveLeader is empty, without even a header.
     guard case .change(let change) = goal else { return MoveLeaderResponse().encoded }
     let list = memberListResponse

@@ -6,7 +6,7 @@ import Raft
 /// Keeps the peers and the Raft configuration in sync with the member list.
 extension StoreMember {
   /// The current peers. `MemberEffect.peers` reports each change.
-  public var peers: Peers { membership.peers }
+  public var peers: PeerSet { membership.peers }
 
   /// The members as MemberList reports them. As in etcd, a member that has not published its
   /// attributes has no name and no client URLs.
@@ -32,7 +32,7 @@ extension StoreMember {
   }
 
   /// Returns the newest log format that a member is known to support.
-  func format(of id: NodeID) -> UInt64 {
+  func supportedLogFormat(of id: NodeID) -> UInt64 {
     // The leader may have to validate a command before it has published its own record.
     if id == configuration.id, id == raft.leader || membership.memberList.members.count == 1 {
       return configuration.format
@@ -45,7 +45,7 @@ extension StoreMember {
 
   /// Whether every member can decode a command of this kind.
   func isSupportedByAllMembers(_ kind: KVCommand.Kind) -> Bool {
-    reportedMemberList.members.allSatisfy { format(of: NodeID($0.id)) >= kind.format }
+    reportedMemberList.members.allSatisfy { supportedLogFormat(of: NodeID($0.id)) >= kind.format }
   }
 
   /// Whether all other members can replicate a request above `legacyRequestBytesCeiling`. A member
@@ -72,12 +72,12 @@ extension StoreMember {
     }
   }
 
-  mutating func advanceMembership() {
+  mutating func updateMembershipState() {
     if membership.isChanged {
       membership.isChanged = false
       updatePeers()
       membership.commonFormat =
-        membership.memberList.members.map { format(of: NodeID($0.id)) }.min() ?? 1
+        membership.memberList.members.map { supportedLogFormat(of: NodeID($0.id)) }.min() ?? 1
       reconcileRaftConfiguration()
     }
     if !membership.pendingChanges.isEmpty { respondToPendingChanges() }
@@ -101,7 +101,7 @@ extension StoreMember {
 
   /// Updates `membership.peers` from the applied state and the latest member list, and returns it.
   @discardableResult
-  mutating func recomputePeers() -> Peers {
+  mutating func recomputePeers() -> PeerSet {
     if let memberList = keySpace.memberList, memberList.version > membership.memberList.version {
       membership.memberList = memberList
     }
@@ -112,7 +112,7 @@ extension StoreMember {
     // An election may need a removed member until the configuration without it is committed.
     let applied = membership.configuration.members
     let removed = applied.isEmpty ? [] : (keySpace.memberList?.removed ?? []).map { NodeID($0.id) }
-    var peers = Peers(
+    var peers = PeerSet(
       memberList: membership.memberList, removed: removed.filter { !applied.contains($0) })
     let counted = (applied + raft.configuration.members).filter { !peers.removed.contains($0) }
     peers.pendingRemoval = membership.memberList.removed.filter { counted.contains(NodeID($0.id)) }

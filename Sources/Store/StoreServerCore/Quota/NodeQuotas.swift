@@ -8,14 +8,14 @@ import KVStore
 /// amount to a fraction of the limit.
 struct NodeQuotas {
   /// The accounts by common name. Never iterated.
-  fileprivate var accounts: [Bytes: Account] = [:]
+  fileprivate var accounts: [Bytes: NodeQuotaUsage] = [:]
 
   fileprivate static let accountsMax = 20_000
   fileprivate static let leasesMax = 1024
   /// An upper bound of a record's size without its key and value.
   fileprivate static let recordOverheadBytes = 192
 
-  fileprivate struct Account {
+  fileprivate struct NodeQuotaUsage {
     var measuredAt: Instant?
     var measured = SpaceUsage()
     /// The writes that the measurement may not include, and their sum.
@@ -30,26 +30,26 @@ struct NodeQuotas {
 extension StoreMember {
   /// Charges the next proposal to its client, if that is a node. Returns the error for a node that
   /// is over its quota.
-  mutating func chargeNode(
+  mutating func chargeNodeQuota(
     _ identity: ClientIdentity, for kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) -> EtcdStatus? {
     guard keySpace.hasRole(identity, among: [CertificateRoles.node]) else { return nil }
     let name = identity.commonName
-    var account = nodeQuotas.accounts.removeValue(forKey: name) ?? NodeQuotas.Account()
+    var account = nodeQuotas.accounts.removeValue(forKey: name) ?? NodeQuotas.NodeQuotaUsage()
     if nodeQuotas.accounts.count >= NodeQuotas.accountsMax { nodeQuotas.accounts = [:] }
     defer { nodeQuotas.accounts[name] = account }
     if kind == .leaseGrant {
-      return charge(try RequestCheck.decode(body, as: LeaseGrantRequest.self), to: &account)
+      return chargeLease(try RequestValidator.decode(body, as: LeaseGrantRequest.self), to: &account)
     }
     let usage =
       kind == .put
-      ? space(for: try RequestCheck.decode(body, as: PutRequest.self))
-      : space(for: try RequestCheck.decode(body, as: TxnRequest.self))
-    return charge(usage, to: &account, of: name)
+      ? spaceRequired(for: try RequestValidator.decode(body, as: PutRequest.self))
+      : spaceRequired(for: try RequestValidator.decode(body, as: TxnRequest.self))
+    return chargeSpace(usage, to: &account, of: name)
   }
 
-  private func charge(
-    _ grant: LeaseGrantRequest, to account: inout NodeQuotas.Account
+  private func chargeLease(
+    _ grant: LeaseGrantRequest, to account: inout NodeQuotas.NodeQuotaUsage
   ) -> EtcdStatus? {
     account.leases.removeAll { !pendingWrites.contains($0.request) && !keySpace.hasLease($0.id) }
     guard account.leases.count < NodeQuotas.leasesMax else {
@@ -61,8 +61,8 @@ extension StoreMember {
     return nil
   }
 
-  private func charge(
-    _ usage: SpaceUsage, to account: inout NodeQuotas.Account, of name: Bytes
+  private func chargeSpace(
+    _ usage: SpaceUsage, to account: inout NodeQuotas.NodeQuotaUsage, of name: Bytes
   ) -> EtcdStatus? {
     let quota = configuration.limits.quotaBytes
     // A node cannot compact, so its history counts only when more than half of the quota is used.
@@ -95,19 +95,19 @@ extension StoreMember {
     return nil
   }
 
-  private func space(for put: PutRequest) -> SpaceUsage {
+  private func spaceRequired(for put: PutRequest) -> SpaceUsage {
     // A put with `ignoreValue` copies the value that the key has when it is applied.
     let value = put.ignoreValue ? configuration.limits.requestBytesMax : put.value.count
     return SpaceUsage(bytes: put.key.count + value + NodeQuotas.recordOverheadBytes, records: 1)
   }
 
   /// Counts both branches. The decoder bounds the depth.
-  private func space(for transaction: TxnRequest) -> SpaceUsage {
+  private func spaceRequired(for transaction: TxnRequest) -> SpaceUsage {
     var usage = SpaceUsage()
     for operation in transaction.success + transaction.failure {
       switch operation.request {
-      case .put(let put): usage = usage + space(for: put)
-      case .txn(let nested): usage = usage + space(for: nested)
+      case .put(let put): usage = usage + spaceRequired(for: put)
+      case .txn(let nested): usage = usage + spaceRequired(for: nested)
       case .range, .deleteRange, nil: break
       }
     }

@@ -8,7 +8,7 @@ extension StoreMember {
   /// Its role covers all of `/nodes/`, because it writes every node's desired keys and deletes the
   /// reports of removed nodes. The check runs before the proposal, so members of different versions
   /// still apply the log alike.
-  func rejectForgedReport(
+  func rejectControllerWriteToNodeKey(
     _ identity: ClientIdentity?, _ kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) {
     guard let identity, kind == .put || kind == .transaction,
@@ -17,8 +17,8 @@ extension StoreMember {
     else { return }
     let isForged =
       kind == .put
-      ? keySpace.isOwnedByNode(try RequestCheck.decode(body, as: PutRequest.self).key)
-      : putsNodeKey(try RequestCheck.decode(body, as: TxnRequest.self))
+      ? keySpace.isOwnedByNode(try RequestValidator.decode(body, as: PutRequest.self).key)
+      : putsNodeKey(try RequestValidator.decode(body, as: TxnRequest.self))
     if isForged { throw .permissionDenied }
   }
 

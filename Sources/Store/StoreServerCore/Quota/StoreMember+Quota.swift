@@ -31,16 +31,16 @@ extension StoreMember {
     _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
     for client: PendingWrites.Client
   ) throws(KVError) {
-    try rejectForgedReport(identity, kind, body)
+    try rejectControllerWriteToNodeKey(identity, kind, body)
     let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes
-    guard fits || mayUseReserve(identity) else {
+    guard fits || mayUseReservedSpace(identity) else {
       guard isNearQuota, !keySpace.hasAlarm(.nospace), let leader = raft.leader else {
         throw .noSpace
       }
       return propose(
-        .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(client))
+        .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, leader.value), nil, for: .overQuota(client))
     }
-    if let identity, let status = try chargeNode(identity, for: kind, body) {
+    if let identity, let status = try chargeNodeQuota(identity, for: kind, body) {
       return endCall(client, status)
     }
     propose(kind, body, identity, for: client)
@@ -56,9 +56,9 @@ extension StoreMember {
         $0.alarm == .nospace && members[NodeID($0.memberID)] != nil
       }
       guard let alarm, !isNearQuota else { return }
-      proposeSystemWrite(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
+      proposeSystemWrite(.alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.deactivate, alarm.memberID))
     } else if isOverQuota {
-      proposeSystemWrite(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
+      proposeSystemWrite(.alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, configuration.id.value))
     }
   }
 
@@ -66,23 +66,23 @@ extension StoreMember {
   ///
   /// Members of every release reject puts while the alarm is active. Clearing and raising it within
   /// one batch has the same result on all of them, and no client can observe it.
-  func usingReserve(_ commands: [KVCommand]) -> [KVCommand] {
+  func suspendingAlarmForReservedSpace(_ commands: [KVCommand]) -> [KVCommand] {
     guard keySpace.hasAlarm(.nospace) else { return commands }
-    let exempt = commands.filter { mayUseReserve($0.identity) }
+    let exempt = commands.filter { mayUseReservedSpace($0.identity) }
     guard exempt.contains(where: { $0.kind != .leaseRenew }) else { return commands }
     let alarms = keySpace.alarms.filter { $0.alarm == .nospace }.prefix(Self.suspendedAlarmsMax)
-    func change(_ action: AlarmRequest.AlarmAction) -> [KVCommand] {
+    func alarmCommands(_ action: AlarmRequest.AlarmAction) -> [KVCommand] {
       alarms.map {
         KVCommand(
           kind: .memberAlarm, origin: NodeID(0), request: 0, identity: nil,
-          body: Self.noSpace(action, $0.memberID))
+          body: Self.encodeNoSpaceAlarmRequest(action, $0.memberID))
       }
     }
-    let others = commands.filter { !mayUseReserve($0.identity) }
-    return change(.deactivate) + exempt + change(.activate) + others
+    let others = commands.filter { !mayUseReservedSpace($0.identity) }
+    return alarmCommands(.deactivate) + exempt + alarmCommands(.activate) + others
   }
 
-  private func mayUseReserve(_ identity: ClientIdentity?) -> Bool {
+  private func mayUseReservedSpace(_ identity: ClientIdentity?) -> Bool {
     guard let identity, keySpace.hasRole(identity, among: Self.reserveRoles) else { return false }
     let (size, quota) = (keySpace.sizeBytes, configuration.limits.quotaBytes)
     return size < quota || size - quota < max(quota / 10, Self.reserveBytesMin)
@@ -90,7 +90,7 @@ extension StoreMember {
 
   /// Encodes a NOSPACE request. A new alarm always names the leader, so that concurrent requests
   /// raise only one.
-  private static func noSpace(_ action: AlarmRequest.AlarmAction, _ member: UInt64) -> Bytes {
+  private static func encodeNoSpaceAlarmRequest(_ action: AlarmRequest.AlarmAction, _ member: UInt64) -> Bytes {
     AlarmRequest(action: action, memberID: member, alarm: .nospace).encoded
   }
 }

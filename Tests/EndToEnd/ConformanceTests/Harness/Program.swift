@@ -46,7 +46,7 @@ struct Program: Sendable {
 
   static func locate(_ name: String, package: String) -> Result<Program, MissingProgram> {
     let path = (Machine.environmentValue("PATH") ?? "/usr/bin:/bin") + ":/usr/sbin:/sbin"
-    guard let file = Process.find(name, path: path) else {
+    guard let file = Process.findExecutable(name, path: path) else {
       return .failure(MissingProgram(name: "\(name) (\(package))", fix: "Tests/run download"))
     }
     return .success(Program(path: file))
@@ -126,7 +126,7 @@ final class RunningProgram: Sendable {
   /// Returns the exit status, or nil while the program is running.
   func poll() throws -> ProcessExit? {
     try exitStatus.withLock { known in
-      if known == nil { known = try process.poll() }
+      if known == nil { known = try process.reapIfExited() }
       return known
     }
   }
@@ -179,7 +179,7 @@ final class ScratchDirectory: Sendable {
 
   init() throws {
     let root = Machine.environmentValue("TMPDIR") ?? "/tmp"
-    path = "\(root)/keelson-test-\(String(Machine.randomWord(), radix: 16))"
+    path = "\(root)/keelson-test-\(String(Machine.randomUInt64(), radix: 16))"
     try Files.makeDirectory(path)
   }
 

@@ -33,8 +33,8 @@ struct KubectlShell: Sendable {
     namespace = "v\(version.major)-\(version.minor)"
     scratch = try ScratchDirectory()
     try Files.makeDirectory("\(scratch.path)/bin")
-    try Files.makeLink("\(scratch.path)/bin/kubectl", to: version.program.path)
-    try Files.makeLink("\(scratch.path)/bin/keelson", to: try Program.keelson.get().path)
+    try Files.makeSymbolicLink("\(scratch.path)/bin/kubectl", to: version.program.path)
+    try Files.makeSymbolicLink("\(scratch.path)/bin/keelson", to: try Program.keelson.get().path)
     _ = try scratch.write("functions", Self.functions)
     let kubeconfig = try Files.read("\(directory)/kubeconfig").text
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"

@@ -2,7 +2,7 @@ public import JSON
 public import KubeClientCore
 
 /// The objects with which `keelson app new` runs one image and routes requests to it.
-public struct Application: Sendable {
+public struct AppManifests: Sendable {
   public let name: String
   public let namespace: String
   /// Without a port the application gets neither a Service nor a route.
@@ -24,7 +24,7 @@ public struct Application: Sendable {
 
   /// Converts a directory name to a valid Service name. The result is empty if the name has no
   /// letter.
-  public static func name(from text: String) -> String {
+  public static func serviceName(from text: String) -> String {
     let words = text.lowercased().drop { !$0.isASCII || !$0.isLetter }.prefix(63)
       .split { !$0.isASCII || !($0.isLetter || $0.isNumber) }
     return words.joined(separator: "-")
@@ -41,26 +41,26 @@ public struct Application: Sendable {
   public var service: ObjectAddress { address("v1", "Service") }
   public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
 
-  public func writes(image: String) -> [APIWrite] {
+  public func applyWrites(image: String) -> [APIWrite] {
     let pod: JSONValue = [
-      "metadata": ["labels": labels], "spec": ["containers": [container(image: image)]],
+      "metadata": ["labels": labels], "spec": ["containers": [containerSpec(image: image)]],
     ]
-    var writes = [apply(deployment, ["selector": ["matchLabels": labels], "template": pod])]
+    var writes = [applyWrite(deployment, ["selector": ["matchLabels": labels], "template": pod])]
     guard port != nil else { return writes }
     let ports: JSONValue = [["name": "http", "port": 80, "targetPort": "http"]]
     let type: JSONValue = host == nil ? "NodePort" : "ClusterIP"
-    writes.append(apply(service, ["type": type, "selector": labels, "ports": ports]))
+    writes.append(applyWrite(service, ["type": type, "selector": labels, "ports": ports]))
     guard let host else { return writes }
     let backend: JSONValue = ["service": ["name": .string(name), "port": ["name": "http"]]]
     let path: JSONValue = ["path": "/", "pathType": "Prefix", "backend": backend]
     return writes + [
-      apply(ingress, ["rules": [["host": .string(host), "http": ["paths": [path]]]]])
+      applyWrite(ingress, ["rules": [["host": .string(host), "http": ["paths": [path]]]]])
     ]
   }
 
   private var labels: JSONValue { ["app": .string(name)] }
 
-  private func container(image: String) -> JSONValue {
+  private func containerSpec(image: String) -> JSONValue {
     let container: JSONValue = [
       "name": .string(name), "image": .string(image), "env": JSONValue(variables: variables),
     ]
@@ -75,7 +75,7 @@ public struct Application: Sendable {
     ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
   }
 
-  private func apply(_ address: ObjectAddress, _ spec: JSONValue) -> APIWrite {
+  private func applyWrite(_ address: ObjectAddress, _ spec: JSONValue) -> APIWrite {
     let labels = labels.merging([Self.managerLabel: .string(Self.manager)])
     var metadata: JSONValue = ["labels": labels]
     if let directoryName {

@@ -46,7 +46,7 @@ public struct DeployTarget: Sendable {
   }
 
   /// Returns the progress of an image's rollout, after the image was set on the container.
-  public func outcome(of image: String, in container: String) -> StepOutcome {
+  public func rolloutOutcome(of image: String, in container: String) -> StepOutcome {
     guard self.image(of: container) == image else {
       let reason = rollout?.at("status", "failure").string
       return .failed(reason: reason ?? "\(object.name) was rolled back, or its image was changed")

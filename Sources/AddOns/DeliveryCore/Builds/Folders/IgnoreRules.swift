@@ -12,7 +12,7 @@ public struct IgnoreRules: Sendable {
   private var exceptionStems: [String] = []
 
   /// A line is not a valid pattern.
-  public struct Malformed: Error, Equatable, CustomStringConvertible {
+  public struct InvalidPatternError: Error, Equatable, CustomStringConvertible {
     let line: Int
 
     public var description: String {
@@ -20,7 +20,7 @@ public struct IgnoreRules: Sendable {
     }
   }
 
-  public init(_ text: String) throws(Malformed) {
+  public init(_ text: String) throws(InvalidPatternError) {
     let lines = text.drop { $0 == "\u{FEFF}" }
       .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (index, line) in lines.enumerated() where !line.hasPrefix("#") {
@@ -29,9 +29,9 @@ public struct IgnoreRules: Sendable {
         .split(byte: "/").filter { $0 != "." }.joined(separator: "/")
       guard !glob.isEmpty else { continue }
       do {
-        rules.append((try Pattern("(?s)^(\(Self.expression(of: glob)))(/|$)"), isException))
+        rules.append((try Pattern("(?s)^(\(Self.regularExpression(of: glob)))(/|$)"), isException))
       } catch {
-        throw Malformed(line: index + 1)
+        throw InvalidPatternError(line: index + 1)
       }
       if isException { exceptionStems.append(String(glob.prefix { !"*?[\\".contains($0) })) }
     }
@@ -50,8 +50,8 @@ public struct IgnoreRules: Sendable {
   }
 
   /// Translates a pattern into a regular expression.
-  private static func expression(of glob: String) -> String {
-    func literal(_ character: Character) -> String {
+  private static func regularExpression(of glob: String) -> String {
+    func regexEscaped(_ character: Character) -> String {
       (#"\.+*?()|[]{}^$"#.contains(character) ? "\\" : "") + String(character)
     }
     var (rest, expression) = (glob[...], "")
@@ -67,8 +67,8 @@ public struct IgnoreRules: Sendable {
         let members = rest.prefix(rest.prefix { $0 != "]" }.count + 1)
         rest.removeFirst(members.count)
         expression += "[" + members
-      case "\\": expression += rest.popFirst().map(literal) ?? "\\"
-      default: expression += literal(character)
+      case "\\": expression += rest.popFirst().map(regexEscaped) ?? "\\"
+      default: expression += regexEscaped(character)
       }
     }
     return expression

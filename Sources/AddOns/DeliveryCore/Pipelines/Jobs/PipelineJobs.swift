@@ -4,71 +4,71 @@ import KubeClientCore
 /// Describes the Jobs of one pipeline. They run in its namespace, under its quotas and policies.
 struct PipelineJobs {
   let pipeline: Pipeline
-  let toolbox: Toolbox
+  let toolbox: BuildToolsImage
 
   /// The label on the watcher's Job and pod. Its value is the pipeline's name.
   static let watcherLabel = "keelson.dev/watches"
 
   /// Returns the watcher Job. It exits when it sees a commit other than `known`, or after `tries`
   /// failures.
-  func watch(known: String?, tries: Int) -> StepJob {
+  func watcherJob(known: String?, tries: Int) -> StepJob {
     let variables = [
       "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),
       "POLL_SECONDS": String(pipeline.pollSeconds),
     ]
-    var job = job("watch", [git("watch", script: PipelineScripts.watch, variables)])
+    var job = makeJob("watch", [gitContainer("watch", script: PipelineScripts.watch, variables)])
     job.timeoutSeconds = nil
     job.labels = [Self.watcherLabel: .string(pipeline.name)]
     return job
   }
 
-  func build(_ release: Release) -> StepJob {
+  func buildJob(_ release: Release) -> StepJob {
     let build = pipeline.spec.at("build")
-    let builder = toolbox.builder(
+    let builder = toolbox.builderContainer(
       of: pipeline.buildSpec, directory: build["context"]?.string ?? ".",
       namespace: pipeline.namespace)
-    let fetcher = git("fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
-    return job("build", [fetcher, builder.merging(["resources": build.at("resources")])])
+    let fetcher = gitContainer("fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
+    return makeJob("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
   /// Returns a test Job. The test runs in the built image or, if it specifies its own image, in the
   /// source directory.
-  func test(_ test: JSONValue, of release: Release) -> StepJob {
-    let built = JSONValue.text(release.status.image)
-    let fetcher = git(
+  func testJob(_ test: JSONValue, of release: Release) -> StepJob {
+    let built = JSONValue.optionalString(release.status.image)
+    let fetcher = gitContainer(
       "fetch", script: PipelineScripts.fetchForTest, ["REVISION": revision(of: release)])
     let runner = test.merging([
       "name": "test", "image": test["image"] ?? built, "servePort": .null,
       "workingDir": test.at("image").isNull ? .null : .string(StepJob.sourceDirectory),
       "volumeMounts": [StepJob.Volume.work.mount],
     ])
-    guard let port = test["servePort"] else { return job("test", [fetcher, runner]) }
+    guard let port = test["servePort"] else { return makeJob("test", [fetcher, runner]) }
     let server = JSONValue.null.merging([
       "name": "server", "image": built, "restartPolicy": "Always", "env": test.at("env"),
       "startupProbe": ["tcpSocket": ["port": port], "periodSeconds": 1, "failureThreshold": 300],
     ])
-    return job("test", [fetcher, server, runner])
+    return makeJob("test", [fetcher, server, runner])
   }
 
-  func deliver(_ release: Release) -> StepJob {
+  func deliveryJob(_ release: Release) -> StepJob {
     let variables = [
       "REPOSITORY": "\(pipeline.namespace)/\(pipeline.name)", "IMAGE": release.status.image ?? "",
       "TAGS": "\(release.name) \(release.status.commit?.id.prefix(12) ?? "")",
     ]
-    let tagger = toolbox.container(
+    let tagger = toolbox.scriptContainer(
       "deliver", script: PipelineScripts.deliver, variables: variables, volumes: [.registry])
-    return job("deliver", [tagger])
+    return makeJob("deliver", [tagger])
   }
 
-  func notify(of release: Release) -> StepJob {
+  func notificationJob(of release: Release) -> StepJob {
     let notify = pipeline.spec.at("notify")
     var variables = ["NOTICE": release.webhookBody.text()]
     variables["url"] = notify["url"]?.string
-    var poster = toolbox.container("notify", script: PipelineScripts.notify, variables: variables)
+    var poster = toolbox.scriptContainer("notify", script: PipelineScripts.notify, variables: variables)
     if let secret = notify["secretName"] {
       poster = poster.merging(["envFrom": [["secretRef": ["name": secret]]]])
     }
-    var job = job("notify", [poster])
+    var job = makeJob("notify", [poster])
     job.timeoutSeconds = 300
     return job
   }
@@ -79,13 +79,13 @@ struct PipelineJobs {
     release.status.commit?.id ?? release.revision ?? pipeline.head
   }
 
-  private func git(_ name: String, script: String, _ variables: [String: String]) -> JSONValue {
+  private func gitContainer(_ name: String, script: String, _ variables: [String: String]) -> JSONValue {
     var variables = variables
     variables["URL"] = pipeline.spec.at("source", "url").string
-    return toolbox.container(name, script: script, variables: variables, volumes: [.git, .work])
+    return toolbox.scriptContainer(name, script: script, variables: variables, volumes: [.git, .work])
   }
 
-  private func job(_ step: String, _ containers: [JSONValue]) -> StepJob {
+  private func makeJob(_ step: String, _ containers: [JSONValue]) -> StepJob {
     var job = StepJob(step, containers: containers)
     job.timeoutSeconds = pipeline.spec["timeoutSeconds"]?.int64
     job.gitSecret = pipeline.spec.at("source", "secretName").string

@@ -77,7 +77,7 @@ enum PipelineScripts {
   /// Tags an image by storing its manifest again under each tag.
   static let deliver = #"""
     type=application/vnd.docker.distribution.manifest.v2+json
-    manifests=https://\#(Toolbox.gateway)/v2/$REPOSITORY/manifests
+    manifests=https://\#(BuildToolsImage.gateway)/v2/$REPOSITORY/manifests
     call() { \#(curl) --cacert /registry/ca.crt --user "pod:$(cat /registry/token)" "$@"; }
     call --header "Accept: $type" --output /tmp/manifest "$manifests/${IMAGE#*@}"
     for tag in $TAGS; do

@@ -78,18 +78,18 @@ public struct Pipeline: Sendable {
 
   /// Returns the write that starts a release of the revision, or else of the branch head. It fails
   /// with 409 if another client has already used the next number.
-  public func startRelease(of revision: String?, after releases: [Release]) -> APIWrite {
-    let next = "\(name)-\(lastNumber(of: releases) + 1)"
+  public func releaseCreationWrite(of revision: String?, after releases: [Release]) -> APIWrite {
+    let next = "\(name)-\(highestReleaseNumber(of: releases) + 1)"
     return .create(
       Release.collection.address(of: next, in: namespace),
       object.ownerMetadata.merging([
-        "spec": ["pipeline": .string(name), "revision": .text(revision)]
+        "spec": ["pipeline": .string(name), "revision": .optionalString(revision)]
       ]))
   }
 
   /// Returns the highest release number. The status records it, so that a deleted release's name is
   /// not reused.
-  func lastNumber(of releases: [Release]) -> Int64 {
+  func highestReleaseNumber(of releases: [Release]) -> Int64 {
     releases.map(\.number).reduce(object.at("status", "lastNumber").int64 ?? 0, max)
   }
 }

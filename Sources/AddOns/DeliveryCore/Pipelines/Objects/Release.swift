@@ -39,13 +39,13 @@ public struct Release: Sendable {
   /// The body of the webhook. Chat services show its `text`.
   var webhookBody: JSONValue {
     status.json.merging([
-      "version": 1, "text": .string(report), "namespace": .text(address.namespace),
+      "version": 1, "text": .string(report), "namespace": .optionalString(address.namespace),
       "pipeline": .string(pipelineName), "release": .string(name), "notification": .null,
     ])
   }
 
   /// The write that stores `status`, or none if it is unchanged.
   var statusWrites: [APIWrite] {
-    status.json == object.at("status") ? [] : [.status(address, status.json, observed: object)]
+    status.json == object.at("status") ? [] : [.replaceStatus(address, status.json, observed: object)]
   }
 }

@@ -46,11 +46,11 @@ public struct ReleaseStatus: Hashable, Sendable {
 
   var json: JSONValue {
     JSONValue.null.merging([
-      "phase": .string(phase.rawValue), "message": .text(message),
+      "phase": .string(phase.rawValue), "message": .optionalString(message),
       "stages": .array(stages.map(\.json)), "commit": commit?.json ?? .null,
-      "image": .text(image), "lastLines": .text(lastLines),
+      "image": .optionalString(image), "lastLines": .optionalString(lastLines),
       "imageSet": isImageSet ? true : .null,
-      "notification": .text(notification?.rawValue),
+      "notification": .optionalString(notification?.rawValue),
     ])
   }
 
@@ -84,9 +84,9 @@ public struct StageRecord: Hashable, Sendable {
 
   var json: JSONValue {
     JSONValue.null.merging([
-      "name": .string(name), "phase": .string(phase.rawValue), "job": .text(job),
-      "startTime": .text(startTime?.rfc3339Micro),
-      "endTime": .text(endTime?.rfc3339Micro),
+      "name": .string(name), "phase": .string(phase.rawValue), "job": .optionalString(job),
+      "startTime": .optionalString(startTime?.rfc3339Micro),
+      "endTime": .optionalString(endTime?.rfc3339Micro),
     ])
   }
 }

@@ -6,9 +6,9 @@ import KubeClientCore
 import Objects
 
 /// The queries and Jobs that one Rollout's gates need now, and the results so far.
-struct GateChecks {
+struct RolloutGateChecks {
   /// The outcomes, named as in `RolloutAttempt.pendingRuns`.
-  private(set) var measurements: [String: Measurement] = [:]
+  private(set) var measurements: [String: GateMeasurement] = [:]
   private(set) var queries: [APIQuery] = []
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
@@ -24,30 +24,30 @@ struct GateChecks {
   /// within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
-  init(for pair: RolloutPair, in cache: ControllerCache, replies: RolloutResponses, now: WallTime) {
+  init(for pair: RolloutAndDeployment, in cache: ControllerCache, replies: RolloutResponses, now: WallTime) {
     rollout = pair.rollout
     unclaimedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
     defer { removeUnclaimedJobs(during: pair.progress?.attempt) }
     guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
     else { return }
     let names = Placeholders(
-      canary: workload.name(of: attempt.candidate), stable: workload.name(of: progress.stable),
+      canary: workload.replicaSetName(of: attempt.candidate), stable: workload.replicaSetName(of: progress.stable),
       namespace: rollout.namespace)
     for (name, run) in attempt.pendingRuns where run.due <= now {
       switch run.gate.check {
       case .query(let query, let condition):
-        let path = Self.queryPath + PercentEncoding.encoded(names.fill(query))
+        let path = Self.queryPath + PercentEncoding.encoded(names.substitute(query))
         let apiQuery = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
         queries.append(apiQuery)
         measurements[name] = replies.responses[apiQuery].map(condition.evaluate)
       case .job(let spec):
-        let job = job(names.fill(within: spec), of: attempt, within: workload.progressDeadline)
+        let job = makeJob(names.substitute(within: spec), of: attempt, within: workload.progressDeadline)
         measurements[name] = measure(name, by: job, replies: replies)
       }
     }
   }
 
-  private func job(_ spec: JSONValue, of attempt: RolloutAttempt, within limit: Duration)
+  private func makeJob(_ spec: JSONValue, of attempt: RolloutAttempt, within limit: Duration)
     -> JSONValue
   {
     let defaults: JSONValue = [
@@ -65,7 +65,7 @@ struct GateChecks {
 
   /// Starts the Job unless it exists, and returns its outcome once it has one.
   private mutating func measure(_ measurement: String, by job: JSONValue, replies: RolloutResponses)
-    -> Measurement?
+    -> GateMeasurement?
   {
     // A Job's name has at most 63 characters, and the uid keeps shortened names apart.
     let stem = rollout.name.prefix(36).prefix { $0 != "." }
@@ -78,7 +78,7 @@ struct GateChecks {
     return replies.rejections[address.path].map { .bad("the API server rejected the Job: \($0)") }
   }
 
-  private static func outcome(of job: JSONValue) -> Measurement? {
+  private static func outcome(of job: JSONValue) -> GateMeasurement? {
     let conditions = BatchV1.Job(value: job).status.conditions
     if conditions.isTrue("Complete") { return .good("job/\(job.name) completed") }
     guard let failed = conditions["Failed"], failed.status == "True" else { return nil }

@@ -20,55 +20,55 @@ public struct RolloutController: Controller, Sendable {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    func pairKey(_ name: String) -> WorkKey {
+    func deploymentWorkKey(_ name: String) -> WorkKey {
       .object(FollowedCollection.deployments.key(of: name, in: key.namespace))
     }
     let versions = [old, new].compactMap(\.self)
     if key.kind == .service {
       let rollouts = cache.view.objects(FollowedCollection.rollouts.storeKind, in: key.namespace)
       return [.object(key)]
-        + rollouts.filter(RolloutPair.isInProgress).map { pairKey($0.meta.name) }
-        + versions.flatMap { RolloutPair.deploymentNames(selectedBy: $0, in: cache) }.map(pairKey)
+        + rollouts.filter(RolloutAndDeployment.isInProgress).map { deploymentWorkKey($0.meta.name) }
+        + versions.flatMap { RolloutAndDeployment.deploymentNames(selectedBy: $0, in: cache) }.map(deploymentWorkKey)
     }
     let isDependent = key.kind == .replicaSet || key.kind == .job
     let names = isDependent ? versions.compactMap(\.meta.controller?.name) : [key.name]
     // The labels of a removed ReplicaSet are no longer in the cache.
     let sets =
-      names.flatMap { RolloutPair.replicaSets(ofDeployment: $0, in: key.namespace, cache) }
+      names.flatMap { RolloutAndDeployment.replicaSets(ofDeployment: $0, in: key.namespace, cache) }
       + versions.filter { _ in key.kind == .replicaSet || key.kind == .deployment }
-    return names.map(pairKey)
-      + RolloutPair.services(selecting: sets, in: cache).map { .key($0.key) }
+    return names.map(deploymentWorkKey)
+      + RolloutAndDeployment.services(selecting: sets, in: cache).map { .key($0.key) }
   }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    guard case .key(.object(let object)) = key else { return ControllerStep() }
-    var step = ControllerStep()
+    guard case .key(.object(let object)) = key else { return ReconcileResult() }
+    var step = ReconcileResult()
     if object.kind == .service {
       step.plans = ServiceWeights(of: [cache.view[object]].compactMap(\.self), in: cache).plans
     } else {
       step = reconcile(pairAt: object, in: cache, now: now)
     }
     step.plans = step.plans.filter { !$0.value.isEmpty }
-    replies[key] = replies[key]?.retained(for: step)
+    replies[key] = replies[key]?.responsesStillNeeded(for: step)
     step.queries.removeAll { replies[key]?.responses[$0] != nil }
     return step
   }
 
   private func reconcile(pairAt key: ObjectKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    var step = ControllerStep()
+    var step = ReconcileResult()
     let rolloutPath = FollowedCollection.rollouts.address(of: key.name, in: key.namespace).path
     let deploymentPath = FollowedCollection.deployments.address(of: key.name, in: key.namespace)
       .path
     if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
-      step.plans[rolloutPath] = RolloutPair.attachWrites(of: deployment, in: cache)
+      step.plans[rolloutPath] = RolloutAndDeployment.attachWrites(of: deployment, in: cache)
     }
-    guard let pair = RolloutPair(named: key.name, in: key.namespace, cache) else { return step }
+    guard let pair = RolloutAndDeployment(named: key.name, in: key.namespace, cache) else { return step }
     let replies = replies[.object(key)] ?? RolloutResponses()
     let weights = ServiceWeights(for: pair, in: cache)
     let services = weights.pendingServices[pair.rollout.uid] ?? []
@@ -77,7 +77,7 @@ public struct RolloutController: Controller, Sendable {
     let spec = "\(deploymentPath)#\(pair.rollout.generation)"
     step.plans[spec] = pair.deploymentUpdate
     if services.isEmpty, blocker == nil { step.plans[deploymentPath] = pair.replicaOverrideWrites }
-    let checks = GateChecks(for: pair, in: cache, replies: replies, now: now)
+    let checks = RolloutGateChecks(for: pair, in: cache, replies: replies, now: now)
     step.plans.merge(checks.plans, uniquingKeysWith: +)
     step.queries = checks.queries
 
@@ -85,12 +85,12 @@ public struct RolloutController: Controller, Sendable {
       [replies.rejections[spec], replies.rejections[deploymentPath]]
       + services.map { self.replies[.object($0)]?.rejections.values.first }
     // A rejected write to a Service changes no object, so nothing else would queue this key.
-    if !services.isEmpty { step.wake(at: now.adding(seconds: 1)) }
-    let update = StatusUpdate(
+    if !services.isEmpty { step.requeue(at: now.adding(seconds: 1)) }
+    let update = RolloutStatusUpdate(
       of: pair, measurements: checks.measurements,
       blocker: pair.blocker ?? blocker ?? rejections.compactMap(\.self).first, now: now)
     step.plans[rolloutPath + "/status"] = update.writes
-    for time in update.deadlines { step.wake(at: time) }
+    for time in update.deadlines { step.requeue(at: time) }
     return step
   }
 
@@ -114,13 +114,13 @@ public struct RolloutController: Controller, Sendable {
   /// progress then finishes as a rolling update, unless it was being rolled back.
   public static func cleanupWrites(from cache: ControllerCache) -> [APIWrite] {
     var writes = cache.objects(of: .rollouts)
-      .compactMap { RolloutPair(named: $0.name, in: $0.namespace, cache) }.flatMap(
+      .compactMap { RolloutAndDeployment(named: $0.name, in: $0.namespace, cache) }.flatMap(
         \.templateRevertWrites)
     writes += cache.objects(of: .deployments).flatMap {
-      RolloutPair.detachWrites(of: $0, in: cache)
+      RolloutAndDeployment.detachWrites(of: $0, in: cache)
     }
     writes += cache.objects(of: .gateJobs).compactMap(ObjectAddress.init).map(APIWrite.delete)
-    return writes + cache.objects(of: .services).flatMap(ServiceWeights.removal)
+    return writes + cache.objects(of: .services).flatMap(ServiceWeights.weightRemovalWrites)
   }
 }
 
@@ -131,7 +131,7 @@ struct RolloutResponses {
   var rejections: [String: String] = [:]
 
   /// Returns the responses that the step still needs, or nil if there are none.
-  func retained(for step: ControllerStep) -> RolloutResponses? {
+  func responsesStillNeeded(for step: ReconcileResult) -> RolloutResponses? {
     let retained = RolloutResponses(
       responses: responses.filter { step.queries.contains($0.key) },
       rejections: rejections.filter { step.plans[$0.key] != nil })

@@ -18,43 +18,43 @@ struct ServiceWeights {
   init(of services: [StoredObject], in cache: ControllerCache) {
     for service in services {
       let value = JSONValue.object(service.json)
-      let pairs = RolloutPair.deploymentNames(selectedBy: service, in: cache).compactMap {
-        RolloutPair(named: $0, in: service.meta.namespace, cache)
+      let pairs = RolloutAndDeployment.deploymentNames(selectedBy: service, in: cache).compactMap {
+        RolloutAndDeployment(named: $0, in: service.meta.namespace, cache)
       }
       updateWeights(
-        value, for: pairs.filter { $0.needsWeights && $0.workload?.isSelected(value) == true })
+        value, for: pairs.filter { $0.needsWeights && $0.workload?.isSelectedByService(value) == true })
     }
   }
 
   /// Computes the weights of the Services that select the pods of one rollout.
-  init(for pair: RolloutPair, in cache: ControllerCache) {
+  init(for pair: RolloutAndDeployment, in cache: ControllerCache) {
     let sets =
       pair.needsWeights
-      ? RolloutPair.replicaSets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
+      ? RolloutAndDeployment.replicaSets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
       : []
-    self.init(of: RolloutPair.services(selecting: sets, in: cache), in: cache)
-    if pair.needsWeights { checkPreview(of: pair, in: cache) }
+    self.init(of: RolloutAndDeployment.services(selecting: sets, in: cache), in: cache)
+    if pair.needsWeights { checkPreviewService(of: pair, in: cache) }
   }
 
   /// Returns the write that removes this controller's weights from a Service, if it has any.
-  static func removal(from service: JSONValue) -> [APIWrite] {
+  static func weightRemovalWrites(from service: JSONValue) -> [APIWrite] {
     let weights = service.annotation(TrafficWeights.annotation).flatMap(TrafficWeights.init)
     guard weights?.label == RolloutTarget.hashLabel else { return [] }
-    return FollowedCollection.services.annotate(service, TrafficWeights.annotation, nil)
+    return FollowedCollection.services.annotationWrites(service, TrafficWeights.annotation, nil)
   }
 
   /// Checks that the preview Service selects the pods. With a misspelled name, the real preview
   /// Service would route to the stable version and pass any gate.
-  private mutating func checkPreview(of pair: RolloutPair, in cache: ControllerCache) {
+  private mutating func checkPreviewService(of pair: RolloutAndDeployment, in cache: ControllerCache) {
     guard let name = pair.progress?.attempt?.strategy.previewService else { return }
     let service = cache.object(of: .services, named: name, in: pair.rollout.namespace)
-    guard pair.workload?.isSelected(service ?? .null) == false else { return }
+    guard pair.workload?.isSelectedByService(service ?? .null) == false else { return }
     blockers[pair.rollout.uid] =
       "Service \(name) does not exist or does not select the pods; "
       + "create it, or abort the rollout and fix the strategy"
   }
 
-  private mutating func updateWeights(_ service: JSONValue, for pairs: [RolloutPair]) {
+  private mutating func updateWeights(_ service: JSONValue, for pairs: [RolloutAndDeployment]) {
     let current = service.annotation(TrafficWeights.annotation)
     if let current, TrafficWeights(current)?.label != RolloutTarget.hashLabel {
       for pair in pairs where pair.progress?.attempt != nil {
@@ -70,7 +70,7 @@ struct ServiceWeights {
       desired.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
     }
     let text = pairs.isEmpty ? nil : desired.description
-    for write in FollowedCollection.services.annotate(service, TrafficWeights.annotation, text) {
+    for write in FollowedCollection.services.annotationWrites(service, TrafficWeights.annotation, text) {
       plans[write.path] = [write]
       let key = FollowedCollection.services.key(of: service.name, in: service.namespace)
       for pair in pairs { pendingServices[pair.rollout.uid, default: []].append(key) }

@@ -4,19 +4,19 @@ import KubeClientCore
 import Objects
 
 /// The next status of one Rollout.
-struct StatusUpdate {
-  private let pair: RolloutPair
+struct RolloutStatusUpdate {
+  private let pair: RolloutAndDeployment
   private let blocker: String?
   private let now: WallTime
   private var progress: RolloutProgress?
   private var request: RolloutRequest?
 
-  init(of pair: RolloutPair, measurements: [String: Measurement], blocker: String?, now: WallTime) {
+  init(of pair: RolloutAndDeployment, measurements: [String: GateMeasurement], blocker: String?, now: WallTime) {
     self.pair = pair
     self.blocker = blocker
     self.now = now
     request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutRequest.init)
-    guard let workload = pair.workload, var next = Self.resumed(pair.progress, in: workload) else {
+    guard let workload = pair.workload, var next = Self.resumedProgress(pair.progress, in: workload) else {
       request = nil
       return
     }
@@ -34,7 +34,7 @@ struct StatusUpdate {
 
   /// Returns the stored progress, or new progress if the stable version no longer exists, for
   /// example after the add-on was disabled.
-  private static func resumed(_ stored: RolloutProgress?, in workload: RolloutTarget)
+  private static func resumedProgress(_ stored: RolloutProgress?, in workload: RolloutTarget)
     -> RolloutProgress?
   {
     guard let target = workload.target else { return stored }
@@ -57,11 +57,11 @@ struct StatusUpdate {
     let (old, new, summary) = (pair.rollout["status"], status, summary)
     guard old != new else { return [] }
     let address = FollowedCollection.rollouts.address(like: pair.rollout)
-    let write = APIWrite.status(address, new, observed: pair.rollout)
+    let write = APIWrite.replaceStatus(address, new, observed: pair.rollout)
     guard old?["message"] != new["message"], progress != pair.progress || summary.phase == .degraded
     else { return [write] }
     let isRolledBack = summary.message == progress?.failure
-    let event = APIWrite.event(
+    let event = APIWrite.createEvent(
       about: pair.isGenerated ? pair.deployment ?? .null : pair.rollout,
       reason: isRolledBack ? "RolloutAborted" : "Rollout" + summary.phase.rawValue,
       message: summary.message, isWarning: isRolledBack || summary.phase == .degraded, at: now)
@@ -78,9 +78,9 @@ struct StatusUpdate {
     var status = JSONObject()
     status["phase"] = .string(summary.phase.rawValue)
     status["message"] = .string(summary.message)
-    status["request"] = .text(request?.rawValue)
-    status["selector"] = .text(
-      AppsV1.Deployment(value: pair.deployment).spec.selector.map(Self.text(of:)))
+    status["request"] = .optionalString(request?.rawValue)
+    status["selector"] = .optionalString(
+      AppsV1.Deployment(value: pair.deployment).spec.selector.map(Self.selectorString(of:)))
     for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
       status[count] = pair.deployment?["status"]?[count] ?? 0
     }
@@ -98,7 +98,7 @@ struct StatusUpdate {
   }
 
   /// Formats a selector as autoscalers read it from the `scale` subresource.
-  private static func text(of selector: MetaV1.LabelSelector) -> String {
+  private static func selectorString(of selector: MetaV1.LabelSelector) -> String {
     let expressions = selector.matchExpressions.map { expression in
       let (key, values) = (expression.key, expression.values.joined(separator: ","))
       return switch expression.operator {

@@ -14,7 +14,7 @@ extension FollowedCollection {
   static let deployments = Self("apps/v1", "Deployment")
   static let replicaSets = Self("apps/v1", "ReplicaSet", label: RolloutTarget.hashLabel)
   static let services = Self("v1", "Service")
-  static let gateJobs = Self("batch/v1", "Job", label: GateChecks.attemptLabel)
+  static let gateJobs = Self("batch/v1", "Job", label: RolloutGateChecks.attemptLabel)
 
   public static let ofRollouts = [rollouts, deployments, replicaSets, services, gateJobs]
 
@@ -25,14 +25,14 @@ extension FollowedCollection {
 
   /// Returns the write that sets an annotation, or removes it for nil. There is no write if nothing
   /// changes.
-  func annotate(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
+  func annotationWrites(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
-    return [.patch(address(like: object), ["metadata": ["annotations": [key: .text(value)]]])]
+    return [.patch(address(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])]
   }
 
   /// Returns the write that replaces the pod template. It fails if the object has changed since it
   /// was read.
-  func setTemplate(of object: JSONValue, to template: JSONValue) -> APIWrite? {
+  func templateWrite(of object: JSONValue, to template: JSONValue) -> APIWrite? {
     guard let old = object["spec"]?["template"]?.object, let new = template.object, old != new
     else { return nil }
     return .patch(

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// Finds the Services of a rollout, and the rollouts of a Service.
-extension RolloutPair {
+extension RolloutAndDeployment {
   static func isInProgress(_ rollout: StoredObject) -> Bool {
     rollout.json["status"].flatMap(RolloutProgress.init(status:))?.attempt != nil
   }

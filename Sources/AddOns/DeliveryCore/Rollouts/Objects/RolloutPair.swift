@@ -8,7 +8,7 @@ import Objects
 ///
 /// Both cases use one mechanism: the Deployment has the pods and the strategy, and the Rollout's
 /// status has the progress, where `kubectl replace` and `rollout undo` cannot change it.
-struct RolloutPair {
+struct RolloutAndDeployment {
   let rollout: JSONValue
   let deployment: JSONValue?
   /// The stored progress. Effects depend only on stored state, so that a crash cannot lose the
@@ -38,7 +38,7 @@ struct RolloutPair {
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
   /// Whether several versions have pods or may get some, so that Services need weights.
-  var needsWeights: Bool { workload.flatMap { progress?.isSteady(in: $0) } == false }
+  var needsWeights: Bool { workload.flatMap { progress?.hasOnlyStablePods(in: $0) } == false }
 
   /// The reason why the Rollout and the Deployment cannot work together.
   var blocker: String? {
@@ -84,7 +84,7 @@ struct RolloutPair {
 
   /// Returns the writes that remove the Deployment's replica override and its generated Rollout.
   static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
-    let writes = FollowedCollection.deployments.annotate(
+    let writes = FollowedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, nil)
     guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
     return [.delete(FollowedCollection.rollouts.address(like: deployment))] + writes
@@ -117,8 +117,8 @@ struct RolloutPair {
       let template = workload?[progress.desiredVersion]?.template
     else { return [] }
     return [
-      FollowedCollection.rollouts.setTemplate(of: rollout, to: template),
-      FollowedCollection.deployments.setTemplate(of: deployment, to: template),
+      FollowedCollection.rollouts.templateWrite(of: rollout, to: template),
+      FollowedCollection.deployments.templateWrite(of: deployment, to: template),
     ].compactMap(\.self)
   }
 
@@ -133,12 +133,12 @@ struct RolloutPair {
     var replicaOverride = ReplicaOverride(
       percents: progress.percents, message: progress.summary(in: workload).message,
       rejected: progress.failure == nil ? nil : progress.rolledBack)
-    var isNeeded = !progress.isSteady(in: workload)
+    var isNeeded = !progress.hasOnlyStablePods(in: workload)
     if !isNeeded, case .failure = workload.strategy {
       guard let target = workload.target else { return [] }
       (replicaOverride.rejected, isNeeded) = (target, target != progress.stable)
     }
-    return FollowedCollection.deployments.annotate(
+    return FollowedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, isNeeded ? replicaOverride.text : nil)
   }
 }

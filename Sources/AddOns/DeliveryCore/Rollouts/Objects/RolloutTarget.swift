@@ -5,7 +5,7 @@ import Objects
 
 /// The state of a Deployment and its ReplicaSets that a rollout needs.
 struct RolloutTarget {
-  var strategy: Result<Strategy, JSONFieldError>
+  var strategy: Result<RolloutStrategy, JSONFieldError>
   var replicas: Int64
   /// The ReplicaSets, lowest revision first.
   var sets: [ReplicaSet]
@@ -35,14 +35,14 @@ struct RolloutTarget {
     sets.filter { $0.replicas > 0 }.max { $0.available < $1.available }?.hash ?? target
   }
 
-  func name(of hash: String) -> String { self[hash]?.name ?? hash }
+  func replicaSetName(of hash: String) -> String { self[hash]?.name ?? hash }
 
   func isAvailable(_ hash: String, atPercent percent: Int) -> Bool {
-    self[hash]?.available ?? 0 >= ReplicaOverride.pods(atPercent: Int64(percent), of: replicas)
+    self[hash]?.available ?? 0 >= ReplicaOverride.podCount(atPercent: Int64(percent), of: replicas)
   }
 
   /// Returns whether the Service selects the pods of a version.
-  func isSelected(_ service: JSONValue) -> Bool {
+  func isSelectedByService(_ service: JSONValue) -> Bool {
     let selector = CoreV1.Service(value: service).spec.selector.entries
     return !selector.isEmpty
       && sets.contains { set in
@@ -62,7 +62,7 @@ extension RolloutTarget {
     let fields = AppsV1.Deployment(value: deployment)
     do {
       strategy = .success(
-        try Strategy(deployment.annotation(ReplicaOverride.strategyAnnotation) ?? ""))
+        try RolloutStrategy(deployment.annotation(ReplicaOverride.strategyAnnotation) ?? ""))
     } catch {
       strategy = .failure(error)
     }

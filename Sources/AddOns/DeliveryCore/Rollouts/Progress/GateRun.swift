@@ -1,14 +1,14 @@
 import Base
 
 /// The result of one query or Job, with a message for the user.
-enum Measurement: Hashable {
+enum GateMeasurement: Hashable {
   case good(String)
   case bad(String)
 }
 
 /// One gate of an attempt, and the results of its measurements.
 struct GateRun: Hashable {
-  let gate: Gate
+  let gate: RolloutGate
   var due: WallTime
   var passes = 0
   var failures = 0
@@ -17,11 +17,11 @@ struct GateRun: Hashable {
   var hasPassed: Bool { passes >= gate.count }
   var hasFailed: Bool { failures > gate.failureLimit }
 
-  static func start(_ gates: [Gate], at now: WallTime) -> [GateRun] {
+  static func initialRuns(_ gates: [RolloutGate], at now: WallTime) -> [GateRun] {
     gates.map { GateRun(gate: $0, due: now.adding($0.initialDelay)) }
   }
 
-  mutating func record(_ measurement: Measurement, at now: WallTime) {
+  mutating func record(_ measurement: GateMeasurement, at now: WallTime) {
     switch measurement {
     case .good(let text): (passes, lastResult) = (passes + 1, text)
     case .bad(let text): (failures, lastResult) = (failures + 1, text)

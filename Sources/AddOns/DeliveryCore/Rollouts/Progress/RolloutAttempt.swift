@@ -8,7 +8,7 @@ struct RolloutAttempt: Hashable {
   /// The hash of the new version's template.
   let candidate: String
   /// The strategy at the start of the attempt. It is fixed, so that step indexes stay valid.
-  let strategy: Strategy
+  let strategy: RolloutStrategy
   let startTime: WallTime
   var index = 0
   /// The percentage of new connections that the candidate gets.
@@ -26,8 +26,8 @@ struct RolloutAttempt: Hashable {
     case failed(String)
   }
 
-  var step: Strategy.Step { strategy.steps[index] }
-  var percent: Int { strategy.percent(at: index) }
+  var step: RolloutStrategy.Step { strategy.steps[index] }
+  var percent: Int { strategy.replicaPercent(at: index) }
 
   var isAtPause: Bool {
     if case .pause = step { stepStartTime != nil } else { false }
@@ -40,14 +40,14 @@ struct RolloutAttempt: Hashable {
     let ofBackground = backgroundRuns.enumerated().filter { _, run in
       if case .job = run.gate.check { !run.hasPassed } else { true }
     }
-    return ofStep.map { (name(of: $1, at: "\(index)-\($0)"), $1) }
-      + ofBackground.map { (name(of: $1, at: "b\($0)"), $1) }
+    return ofStep.map { (measurementName(of: $1, at: "\(index)-\($0)"), $1) }
+      + ofBackground.map { (measurementName(of: $1, at: "b\($0)"), $1) }
   }
 
   /// A name that is unique among the attempts of the Deployment.
   var name: String { String(startTime.milliseconds, radix: 36) }
 
-  private func name(of run: GateRun, at position: String) -> String {
+  private func measurementName(of run: GateRun, at position: String) -> String {
     "\(name)-\(position)-\(run.passes + run.failures)"
   }
 
@@ -61,13 +61,13 @@ struct RolloutAttempt: Hashable {
   // MARK: - Advancing
 
   /// Records the measurements, which are named as in `pendingRuns`.
-  mutating func record(_ measurements: [String: Measurement], at now: WallTime) {
+  mutating func record(_ measurements: [String: GateMeasurement], at now: WallTime) {
     for (position, run) in stepRuns.enumerated() {
-      guard let found = measurements[name(of: run, at: "\(index)-\(position)")] else { continue }
+      guard let found = measurements[measurementName(of: run, at: "\(index)-\(position)")] else { continue }
       stepRuns[position].record(found, at: now)
     }
     for (position, run) in backgroundRuns.enumerated() {
-      guard let found = measurements[name(of: run, at: "b\(position)")] else { continue }
+      guard let found = measurements[measurementName(of: run, at: "b\(position)")] else { continue }
       backgroundRuns[position].record(found, at: now)
     }
   }
@@ -85,7 +85,7 @@ struct RolloutAttempt: Hashable {
       if stepStartTime == nil { startStep(at: now) }
       guard isStepDone(at: now) else { return .inProgress }
       guard index + 1 < strategy.steps.count else { return .succeeded }
-      move(to: index + 1)
+      moveToStep(to: index + 1)
     }
     let since = waitingSince ?? now
     waitingSince = since
@@ -95,16 +95,16 @@ struct RolloutAttempt: Hashable {
   }
 
   mutating func endPause() {
-    if isAtPause { move(to: index + 1) }
+    if isAtPause { moveToStep(to: index + 1) }
   }
 
   /// Skips all remaining pauses and gates. The last step still waits for its pods.
   mutating func skipToEnd() {
-    move(to: strategy.steps.count - 1)
+    moveToStep(to: strategy.steps.count - 1)
     backgroundRuns = []
   }
 
-  private mutating func move(to next: Int) {
+  private mutating func moveToStep(to next: Int) {
     (index, waitingSince, stepStartTime, stepRuns) = (next, nil, nil, [])
   }
 
@@ -112,14 +112,14 @@ struct RolloutAttempt: Hashable {
     (waitingSince, stepStartTime) = (nil, now)
     switch step {
     case .weight(let percent): weight = percent
-    case .analysis(let gates): stepRuns = GateRun.start(gates, at: now)
+    case .analysis(let gates): stepRuns = GateRun.initialRuns(gates, at: now)
     case .pause, .awaitBackgroundGates: break
     }
     // A canary without traffic has no data yet, which would count against it.
     if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
       weight > 0 || step == .awaitBackgroundGates
     {
-      backgroundRuns = GateRun.start(strategy.background, at: now)
+      backgroundRuns = GateRun.initialRuns(strategy.background, at: now)
     }
   }
 

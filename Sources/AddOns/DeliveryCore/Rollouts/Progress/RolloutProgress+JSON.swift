@@ -16,8 +16,8 @@ extension RolloutProgress {
   var json: JSONValue {
     [
       "stableRS": .string(stable), "attempt": attempt?.json ?? .null,
-      "previousRS": .text(previous), "standbyEnd": .text(standbyEnd?.rfc3339Micro),
-      "withdrawnRS": .text(rolledBack), "failure": .text(failure), "failedRS": .text(failed),
+      "previousRS": .optionalString(previous), "standbyEnd": .optionalString(standbyEnd?.rfc3339Micro),
+      "withdrawnRS": .optionalString(rolledBack), "failure": .optionalString(failure), "failedRS": .optionalString(failed),
     ]
   }
 }
@@ -25,7 +25,7 @@ extension RolloutProgress {
 extension RolloutAttempt {
   /// Returns nil if the stored attempt is invalid. The attempt then starts again.
   fileprivate init?(_ json: JSONValue) {
-    guard let strategy = try? Strategy(json["strategy"]?.string ?? "") else { return nil }
+    guard let strategy = try? RolloutStrategy(json["strategy"]?.string ?? "") else { return nil }
     guard let candidate = json["candidateRS"]?.string, let start = json["startTime"]?.time,
       let index = json["stepIndex"]?.int, strategy.steps.indices.contains(index),
       let weight = json["weight"]?.int, (0...100).contains(weight)
@@ -44,8 +44,8 @@ extension RolloutAttempt {
     [
       "candidateRS": .string(candidate), "strategy": .string(strategy.text),
       "startTime": .string(startTime.rfc3339Micro), "stepIndex": .integer(index),
-      "weight": .integer(weight), "waitingSince": .text(waitingSince?.rfc3339Micro),
-      "stepStartTime": .text(stepStartTime?.rfc3339Micro),
+      "weight": .integer(weight), "waitingSince": .optionalString(waitingSince?.rfc3339Micro),
+      "stepStartTime": .optionalString(stepStartTime?.rfc3339Micro),
       "stepGates": .array(stepRuns.map(\.json)),
       "backgroundGates": .array(backgroundRuns.map(\.json)),
     ]
@@ -53,7 +53,7 @@ extension RolloutAttempt {
 }
 
 extension GateRun {
-  fileprivate init(_ gate: Gate, _ json: JSONValue) {
+  fileprivate init(_ gate: RolloutGate, _ json: JSONValue) {
     self.init(
       gate: gate, due: json["due"]?.time ?? WallTime(milliseconds: 0),
       passes: json["passes"]?.int ?? 0, failures: json["failures"]?.int ?? 0,

@@ -38,7 +38,7 @@ struct RolloutProgress: Hashable {
 
   /// Returns whether only the stable version has pods, so that neither weights nor sizes are
   /// needed.
-  func isSteady(in workload: RolloutTarget) -> Bool {
+  func hasOnlyStablePods(in workload: RolloutTarget) -> Bool {
     attempt == nil && rolledBack == nil && standbyEnd == nil
       && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }
   }
@@ -105,6 +105,6 @@ struct RolloutProgress: Hashable {
   private mutating func rollBack(because reason: String, in workload: RolloutTarget) {
     guard let candidate = attempt.take()?.candidate else { return }
     (rolledBack, failed) = (candidate, candidate)
-    failure = "\(workload.name(of: candidate)) was rolled back: \(reason)"
+    failure = "\(workload.replicaSetName(of: candidate)) was rolled back: \(reason)"
   }
 }

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 /// A check that a new version has to pass. Argo Rollouts calls it a metric.
-struct Gate: Hashable {
+struct RolloutGate: Hashable {
   let name: String
   let check: Check
   let initialDelay: Duration
@@ -19,44 +19,44 @@ struct Gate: Hashable {
   }
 
   /// Reads the gates of an analysis. `others` lists the other fields that the analysis may have.
-  static func all(in analysis: JSONField, beside others: [String] = [])
-    throws(JSONFieldError) -> [Gate]
+  static func parseAll(in analysis: JSONField, beside others: [String] = [])
+    throws(JSONFieldError) -> [RolloutGate]
   {
     if analysis["templates"].isPresent {
       throw analysis["templates"].error(
         "AnalysisTemplates are not supported; replace `templates` with a `metrics` list")
     }
-    try analysis.allow(["metrics"] + others)
-    let gates = try analysis["metrics"].entries().map(Gate.init)
-    guard !gates.isEmpty else { throw analysis["metrics"].expected("at least one metric check") }
+    try analysis.rejectUnknownMembers(["metrics"] + others)
+    let gates = try analysis["metrics"].readEntries().map(RolloutGate.init)
+    guard !gates.isEmpty else { throw analysis["metrics"].expectationError("at least one metric check") }
     return gates
   }
 
   private init(_ field: JSONField) throws(JSONFieldError) {
     let (provider, shared) = (field["provider"], ["name", "provider", "initialDelay"])
     if try provider.onlyKey(among: ["prometheus", "job"]) == "job" {
-      try field.allow(shared)
-      try provider["job"].allow(["spec"])
+      try field.rejectUnknownMembers(shared)
+      try provider["job"].rejectUnknownMembers(["spec"])
       let spec = provider["job"]["spec"]
       guard spec["template"].isPresent else {
         throw spec.error("the Job's pod `template` is required")
       }
       check = .job(spec.value)
     } else {
-      try field.allow(shared + ["successCondition", "interval", "count", "failureLimit"])
-      try provider["prometheus"].allow(["query"])
+      try field.rejectUnknownMembers(shared + ["successCondition", "interval", "count", "failureLimit"])
+      try provider["prometheus"].rejectUnknownMembers(["query"])
       let query = provider["prometheus"]["query"]
-      guard try !Placeholders().fill(query.text()).contains("{{") else {
+      guard try !Placeholders().substitute(query.readString()).contains("{{") else {
         throw query.error(
           "the query has an unknown {{...}} placeholder; "
             + "use {{canary}}, {{stable}} or {{namespace}}")
       }
-      check = try .query(query.text(), SuccessCondition(field["successCondition"]))
+      check = try .query(query.readString(), SuccessCondition(field["successCondition"]))
     }
-    name = try field["name"].text()
-    initialDelay = try field["initialDelay"].duration() ?? .zero
-    interval = try field["interval"].duration() ?? .seconds(5)
-    guard interval >= .seconds(1) else { throw field["interval"].expected("at least 1s") }
+    name = try field["name"].readString()
+    initialDelay = try field["initialDelay"].readDuration() ?? .zero
+    interval = try field["interval"].readDuration() ?? .seconds(5)
+    guard interval >= .seconds(1) else { throw field["interval"].expectationError("at least 1s") }
     count = try field["count"].ifPresent?.integer(in: 1...100_000) ?? 1
     failureLimit = try field["failureLimit"].ifPresent?.integer(in: 0...100_000) ?? 0
   }
@@ -69,16 +69,16 @@ struct Placeholders {
   var stable = ""
   var namespace = ""
 
-  func fill(_ text: String) -> String {
+  func substitute(_ text: String) -> String {
     text.replacing(bytes: "{{canary}}", with: canary).replacing(bytes: "{{stable}}", with: stable)
       .replacing(bytes: "{{namespace}}", with: namespace)
   }
 
-  func fill(within json: JSONValue) -> JSONValue {
-    if let text = json.string { return .string(fill(text)) }
-    if let elements = json.array { return .array(elements.map(fill(within:))) }
+  func substitute(within json: JSONValue) -> JSONValue {
+    if let text = json.string { return .string(substitute(text)) }
+    if let elements = json.array { return .array(elements.map(substitute(within:))) }
     guard var object = json.object else { return json }
-    for member in object.members { object[member.name] = fill(within: member.value) }
+    for member in object.members { object[member.name] = substitute(within: member.value) }
     return .object(object)
   }
 }

@@ -7,22 +7,22 @@ extension JSONField {
 
   /// Returns the name of the only member, which must be one of the choices.
   func onlyKey(among choices: [String]) throws(Failure) -> String {
-    try allow(choices)
+    try rejectUnknownMembers(choices)
     if names.count == 1 { return names[0] }
-    throw expected("exactly one of \(choices.joined(separator: ", "))")
+    throw expectationError("exactly one of \(choices.joined(separator: ", "))")
   }
 
-  func entries() throws(Failure) -> [Self] { try list(atMost: Self.entriesMax) }
+  func readEntries() throws(Failure) -> [Self] { try list(atMost: Self.entriesMax) }
 
-  func text() throws(Failure) -> String { try read("a string") { $0 == "" ? nil : $0.string } }
+  func readString() throws(Failure) -> String { try convertValue("a string") { $0 == "" ? nil : $0.string } }
 
   /// Reads a duration. A number without a unit is in seconds.
-  func duration() throws(Failure) -> Duration? {
+  func readDuration() throws(Failure) -> Duration? {
     guard isPresent else { return nil }
     let text = value.string ?? value.text()
     guard let time = Duration(goText: Int(text) == nil ? text : text + "s"),
       (.zero...Self.durationMax).contains(time)
-    else { throw expected("a duration of at most 720h, such as 30s, 5m or 2h") }
+    else { throw expectationError("a duration of at most 720h, such as 30s, 5m or 2h") }
     return time
   }
 }

@@ -5,11 +5,11 @@ import JSON
 /// are converted to steps.
 ///
 /// The field names are those of Argo Rollouts.
-struct Strategy: Hashable {
+struct RolloutStrategy: Hashable {
   /// The steps. The last one always sets the weight 100.
   private(set) var steps: [Step] = []
   /// The gates that are measured alongside the steps, from the step `backgroundStart` on.
-  private(set) var background: [Gate] = []
+  private(set) var background: [RolloutGate] = []
   private(set) var backgroundStart = 0
   /// The Service that routes only to the new version.
   private(set) var previewService: String?
@@ -24,7 +24,7 @@ struct Strategy: Hashable {
     case weight(Int)
     /// A pause without a duration lasts until the user promotes the rollout.
     case pause(Duration?)
-    case analysis([Gate])
+    case analysis([RolloutGate])
     /// Waits until the background gates have passed, even if the earlier steps were short.
     case awaitBackgroundGates
   }
@@ -45,15 +45,15 @@ struct Strategy: Hashable {
       throw JSONFieldError(path: "strategy", reason: error.description)
     }
     let root = JSONField(Self.shorthands[value] ?? value, path: "strategy")
-    guard root.value.string == nil else { throw root.expected("blueGreen or canary") }
+    guard root.value.string == nil else { throw root.expectationError("blueGreen or canary") }
     let kind = try root.onlyKey(among: ["blueGreen", "canary"])
     if kind == "canary" { try readCanary(root[kind]) } else { try readBlueGreen(root[kind]) }
     if steps.last != .weight(100) { steps.append(.weight(100)) }
-    standby = try root[kind]["scaleDownDelaySeconds"].duration() ?? standby
+    standby = try root[kind]["scaleDownDelaySeconds"].readDuration() ?? standby
   }
 
   /// Returns the new version's pods at a step, in percent of the replicas.
-  func percent(at index: Int) -> Int {
+  func replicaPercent(at index: Int) -> Int {
     steps[...index].reduce(percentMin) { percent, step in
       if case .weight(let weight) = step { max(percent, weight) } else { percent }
     }
@@ -61,43 +61,43 @@ struct Strategy: Hashable {
 
   private mutating func readCanary(_ field: JSONField) throws(JSONFieldError) {
     // Every Service of the pods is weighted, and the stable version keeps all its pods.
-    try field.allow(
+    try field.rejectUnknownMembers(
       ["steps", "analysis", "canaryService", "scaleDownDelaySeconds"],
       ignoring: ["stableService", "trafficRouting", "maxSurge", "maxUnavailable"])
-    previewService = try field["canaryService"].ifPresent?.text()
-    steps = try field["steps"].entries().map(Self.step)
+    previewService = try field["canaryService"].ifPresent?.readString()
+    steps = try field["steps"].readEntries().map(Self.parseStep)
     let analysis = field["analysis"]
     guard analysis.isPresent else { return }
-    background = try Gate.all(in: analysis, beside: ["startingStep"])
+    background = try RolloutGate.parseAll(in: analysis, beside: ["startingStep"])
     backgroundStart = try analysis["startingStep"].ifPresent?.integer(in: 0...steps.count) ?? 0
     steps.append(.awaitBackgroundGates)
   }
 
-  private static func step(_ field: JSONField) throws(JSONFieldError) -> Step {
+  private static func parseStep(_ field: JSONField) throws(JSONFieldError) -> Step {
     switch try field.onlyKey(among: ["setWeight", "pause", "analysis"]) {
     case "setWeight": return .weight(try field["setWeight"].integer(in: 0...100))
     case "pause":
-      try field["pause"].allow(["duration"])
-      return .pause(try field["pause"]["duration"].duration())
-    default: return .analysis(try Gate.all(in: field["analysis"]))
+      try field["pause"].rejectUnknownMembers(["duration"])
+      return .pause(try field["pause"]["duration"].readDuration())
+    default: return .analysis(try RolloutGate.parseAll(in: field["analysis"]))
     }
   }
 
   private mutating func readBlueGreen(_ field: JSONField) throws(JSONFieldError) {
-    try field.allow(
+    try field.rejectUnknownMembers(
       [
         "previewService", "autoPromotionEnabled", "autoPromotionSeconds", "prePromotionAnalysis",
         "postPromotionAnalysis", "scaleDownDelaySeconds",
       ], ignoring: ["activeService", "maxUnavailable"])
     percentMin = 100
-    previewService = try field["previewService"].ifPresent?.text()
+    previewService = try field["previewService"].ifPresent?.readString()
     let (before, after) = (field["prePromotionAnalysis"], field["postPromotionAnalysis"])
-    if before.isPresent { steps.append(.analysis(try Gate.all(in: before))) }
+    if before.isPresent { steps.append(.analysis(try RolloutGate.parseAll(in: before))) }
     if try field["autoPromotionEnabled"].ifPresent?.bool() == false {
       steps.append(.pause(nil))
-    } else if let time = try field["autoPromotionSeconds"].duration() {
+    } else if let time = try field["autoPromotionSeconds"].readDuration() {
       steps.append(.pause(time))
     }
-    if after.isPresent { steps += [.weight(100), .analysis(try Gate.all(in: after))] }
+    if after.isPresent { steps += [.weight(100), .analysis(try RolloutGate.parseAll(in: after))] }
   }
 }

@@ -23,13 +23,13 @@ struct SuccessCondition: Hashable {
     let sign = rest.prefix { "<>=!".contains($0) }
     guard text.hasPrefix(subject), let comparison = Comparison(rawValue: String(sign)),
       let bound = Double(rest.dropFirst(sign.count)), bound.isFinite
-    else { throw field.expected("a single comparison with a number, such as result < 0.05") }
+    else { throw field.expectationError("a single comparison with a number, such as result < 0.05") }
     self.comparison = comparison
     self.bound = bound
   }
 
   /// Evaluates the response to a Prometheus instant query. Only numbers can pass.
-  func evaluate(_ response: Result<Bytes, APIFailure>) -> Measurement {
+  func evaluate(_ response: Result<Bytes, APIFailure>) -> GateMeasurement {
     let data: JSONValue?
     do {
       data = try JSONValue(response: response.get(), status: 200)["data"]

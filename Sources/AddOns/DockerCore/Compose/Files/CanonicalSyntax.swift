@@ -13,44 +13,44 @@ enum CanonicalSyntax {
       "expose.* environment.* labels.* annotations.* sysctls.* build.args.* deploy.labels.* group_add.* ports.*.published",
       { .string(try $0.text()) }
     ),
-    ("command entrypoint", { .array(try $0.words().map(JSONValue.string)) }),
+    ("command entrypoint", { .array(try $0.commandWords().map(JSONValue.string)) }),
     ("init privileged read_only stdin_open tty", { .bool(try $0.boolean()) }),
     ("scale deploy.replicas healthcheck.retries ports.*.target", { .integer(try $0.integer()) }),
     (
       "mem_limit mem_reservation memswap_limit shm_size deploy.resources.*.memory volumes.*.tmpfs.size",
-      { .string(String(try $0.bytes())) }
+      { .string(String(try $0.byteCount())) }
     ),
     ("cpus deploy.resources.*.cpus", { try JSONValue(parsing: Bytes($0.text())) }),
     (
       "healthcheck.interval healthcheck.timeout healthcheck.start_period healthcheck.start_interval",
-      duration
+      canonicalDuration
     ),
-    ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", duration),
+    ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", canonicalDuration),
     ("healthcheck.test", { $0.json.string == nil ? $0.json : ["CMD-SHELL", $0.json] }),
-    ("ports.*", { filling($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
-    ("depends_on.*", { filling($0, with: ["condition": "service_started", "required": true]) }),
+    ("ports.*", { fillingDefaults($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
+    ("depends_on.*", { fillingDefaults($0, with: ["condition": "service_started", "required": true]) }),
     (
       "build",
-      { filling($0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:]) }
+      { fillingDefaults($0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:]) }
     ),
     (
       "secrets.*",
       {
-        filling($0, with: ["target": .string("/run/secrets/" + (try $0.required("source").text()))])
+        fillingDefaults($0, with: ["target": .string("/run/secrets/" + (try $0.requiredMember("source").text()))])
       }
     ),
     (
       "extra_hosts",
-      { .texts(try $0.members.flatMap { host in try host.texts().map { "\(host.name)=\($0)" } }) }
+      { .stringArray(try $0.members.flatMap { host in try host.stringList().map { "\(host.name)=\($0)" } }) }
     ),
   ]
 
-  static func service(_ service: Service) -> ComposeField {
+  static func canonicalizeService(_ service: Service) -> ComposeField {
     var field = service.field
     for implied in service.namespaces.dependencies
     where implied.field.json.string == "service:\(implied.service)" {
-      var all = field["depends_on"] ?? field.with([:])
-      all[implied.service] = all[implied.service] ?? field.with(["restart": true])
+      var all = field["depends_on"] ?? field.withValue([:])
+      all[implied.service] = all[implied.service] ?? field.withValue(["restart": true])
       field["depends_on"] = all
     }
     return conversions.reduce(field) { service, rule in
@@ -68,22 +68,22 @@ enum CanonicalSyntax {
     -> ComposeField
   {
     guard let name = path.first else {
-      return field.isNull ? field : (try? field.with(convert(field))) ?? field
+      return field.isNull ? field : (try? field.withValue(convert(field))) ?? field
     }
-    func child(_ field: ComposeField) -> ComposeField {
+    func convertChild(_ field: ComposeField) -> ComposeField {
       name == "*" || name == field.name ? apply(convert, to: field, at: path.dropFirst()) : field
     }
     switch field.content {
     case .scalar: return field
-    case .list(let elements): return field.with(content: .list(elements.map(child)))
-    case .mapping(let members): return field.with(content: .mapping(members.map(child)))
+    case .list(let elements): return field.with(content: .list(elements.map(convertChild)))
+    case .mapping(let members): return field.with(content: .mapping(members.map(convertChild)))
     }
   }
 
-  private static func duration(_ field: ComposeField) throws -> JSONValue {
+  private static func canonicalDuration(_ field: ComposeField) throws -> JSONValue {
     .string(try field.duration().goText)
   }
-  private static func filling(_ field: ComposeField, with defaults: JSONValue) -> JSONValue {
+  private static func fillingDefaults(_ field: ComposeField, with defaults: JSONValue) -> JSONValue {
     defaults.merging(field.json)
   }
 }

@@ -4,7 +4,7 @@ import JSON
 // Interpolation converts any value to a string, so numbers and booleans may be strings.
 extension ComposeField {
   public func text() throws(ComposeFinding) -> String {
-    guard let scalar, !scalar.isNull else { throw expected("a string") }
+    guard let scalar, !scalar.isNull else { throw unexpectedValueError("a string") }
     return scalar.string ?? scalar.text()
   }
 
@@ -12,21 +12,21 @@ extension ComposeField {
     switch try text().lowercased() {
     case "true", "yes", "y", "on": return true
     case "false", "no", "n", "off": return false
-    default: throw expected("true or false")
+    default: throw unexpectedValueError("true or false")
     }
   }
 
   public func integer(in range: ClosedRange<Int> = 0...Int(Int32.max)) throws(ComposeFinding) -> Int
   {
     guard let number = Int(try text()), range.contains(number) else {
-      throw expected("an integer from \(range.lowerBound) to \(range.upperBound)")
+      throw unexpectedValueError("an integer from \(range.lowerBound) to \(range.upperBound)")
     }
     return number
   }
 
   public func duration() throws(ComposeFinding) -> Duration {
     guard let duration = Duration(goText: try text()), duration >= .zero else {
-      throw expected("a duration such as 1m30s")
+      throw unexpectedValueError("a duration such as 1m30s")
     }
     return duration
   }
@@ -37,20 +37,20 @@ extension ComposeField {
   }
 
   /// Reads a size such as `512m` or `1.5GB`. Docker's units are powers of 1,024.
-  func bytes() throws(ComposeFinding) -> Int {
+  func byteCount() throws(ComposeFinding) -> Int {
     let written = try text().lowercased()
     let digits = written.prefix { $0.isNumber || $0 == "." }
     let unit = String(written.dropFirst(digits.count).trimmed)
     let power = ["", "k", "m", "g", "t"].firstIndex { [$0, $0 + "b", $0 + "ib"].contains(unit) }
     guard let number = Double(digits), let power,
       let count = Int(exactly: (number * Double(1 << (10 * power))).rounded())
-    else { throw expected("a size such as 512m or 2g") }
+    else { throw unexpectedValueError("a size such as 512m or 2g") }
     return count
   }
 
   func millicores() throws(ComposeFinding) -> Int {
     guard let cores = Double(try text()), (0...100_000).contains(cores) else {
-      throw expected("a number of CPU cores such as 0.5")
+      throw unexpectedValueError("a number of CPU cores such as 0.5")
     }
     return Int((cores * 1000).rounded())
   }
@@ -60,7 +60,7 @@ extension ComposeField {
     guard let written = scalar?.string else { return try integer(in: 0...0o777) }
     guard let mode = Int(written.replacing(bytes: "0o", with: ""), radix: 8),
       (0...0o777).contains(mode)
-    else { throw expected("a file mode such as 0440") }
+    else { throw unexpectedValueError("a file mode such as 0440") }
     return mode
   }
 
@@ -69,16 +69,16 @@ extension ComposeField {
     switch content {
     case .list(let elements): return elements
     case .scalar(let value): return value.isNull ? [] : [self]
-    case .mapping: throw expected("a list")
+    case .mapping: throw unexpectedValueError("a list")
     }
   }
 
-  public func texts() throws(ComposeFinding) -> [String] {
+  public func stringList() throws(ComposeFinding) -> [String] {
     try list().map { element throws(ComposeFinding) in try element.text() }
   }
 
   public func mapping() throws(ComposeFinding) -> [ComposeField] {
-    guard isMapping || isNull else { throw expected("a mapping") }
+    guard isMapping || isNull else { throw unexpectedValueError("a mapping") }
     return members
   }
 
@@ -89,14 +89,14 @@ extension ComposeField {
     return entries
   }
 
-  func required(_ key: String) throws(ComposeFinding) -> ComposeField {
+  func requiredMember(_ key: String) throws(ComposeFinding) -> ComposeField {
     guard let member = self[key] else { throw error("`\(key)` is missing") }
     return member
   }
 
   /// Reads a command. A string is split as a shell would split it, but nothing is expanded.
-  func words() throws(ComposeFinding) -> [String] {
-    if case .list = content { return try texts() }
+  func commandWords() throws(ComposeFinding) -> [String] {
+    if case .list = content { return try stringList() }
     var words: [String] = []
     var word: String?
     var quote: Character?

@@ -75,7 +75,7 @@ public struct ComposeField: Sendable {
   var isNull: Bool { scalar?.isNull == true }
 
   /// Returns a field with the same name and location, and another value.
-  public func with(_ value: JSONValue) -> ComposeField {
+  public func withValue(_ value: JSONValue) -> ComposeField {
     with(content: ComposeField(value, name: name) { _ in location }.content)
   }
 
@@ -85,7 +85,7 @@ public struct ComposeField: Sendable {
     return field
   }
 
-  mutating func edit(
+  mutating func updateMember(
     _ name: String, _ change: (ComposeField) throws(ComposeFinding) -> ComposeField
   ) throws(ComposeFinding) {
     if let member = self[name] { self[name] = try change(member) }
@@ -99,7 +99,7 @@ public struct ComposeField: Sendable {
     ComposeFinding(at: location, "\(name): \(message)", isError: false)
   }
 
-  public func expected(_ form: String) -> ComposeFinding {
+  public func unexpectedValueError(_ form: String) -> ComposeFinding {
     error("expected \(form), not \(json.text().prefix(60))")
   }
 }

@@ -10,7 +10,7 @@ struct DotEnvFile {
   init(_ bytes: Bytes, name: String) throws(ComposeFinding) {
     self.name = name
     do {
-      rest = try YAMLEncoding.utf8(Self.withReadableComments(bytes)).text.replacing(
+      rest = try YAMLEncoding.convertToUTF8(Self.withReadableComments(bytes)).text.replacing(
         bytes: "\r\n", with: "\n")[...]
     } catch {
       throw ComposeFinding(at: "\(name):\(error.position.line)", error.reason.text)
@@ -30,20 +30,20 @@ struct DotEnvFile {
 
   /// Returns the file's variables. A value may reference the `outer` variables, or else those of
   /// earlier lines. A raw file has neither quotes nor interpolation.
-  mutating func entries(outer: inout Variables, isRaw: Bool = false) throws(ComposeFinding)
+  mutating func parseEntries(outer: inout VariableInterpolator, isRaw: Bool = false) throws(ComposeFinding)
     -> [String: String]
   {
     var entries: [String: String] = [:]
     var visible = outer
     while let key = try readKey() {
       let location = "\(name):\(line)"
-      guard ["=", ":"].contains(next()) else {
+      guard ["=", ":"].contains(readCharacter()) else {
         entries[key] = visible.values[key]
         continue
       }
       entries[key] =
         isRaw
-        ? String(readLine()) : try visible.expand(readTemplate(at: location)[...], at: location)
+        ? String(readLine()) : try visible.expand(readEscapedValue(at: location)[...], at: location)
       visible.values[key] = outer.values[key] ?? entries[key]
     }
     outer.warnings = visible.warnings
@@ -52,7 +52,7 @@ struct DotEnvFile {
 
   private mutating func readKey() throws(ComposeFinding) -> String? {
     while let first = rest.first, first.isWhitespace || first == "#" || first == "\u{FEFF}" {
-      if next() == "#" { _ = readLine() }
+      if readCharacter() == "#" { _ = readLine() }
     }
     if rest.isEmpty { return nil }
     let written = rest.prefix { $0 != "=" && $0 != ":" && !$0.isNewline }
@@ -67,7 +67,7 @@ struct DotEnvFile {
 
   /// Reads a value without its quotes and its comment, and escapes each literal dollar sign as
   /// `$$`.
-  private mutating func readTemplate(at location: String) throws(ComposeFinding) -> String {
+  private mutating func readEscapedValue(at location: String) throws(ComposeFinding) -> String {
     let start = rest.drop { $0 == " " || $0 == "\t" }
     guard let quote = start.first, "\"'".contains(quote) else {
       let value = readLine()
@@ -79,7 +79,7 @@ struct DotEnvFile {
       quote == "'"
       ? ["'": "'"] : ["n": "\n", "r": "\r", "t": "\t", "\\": "\\", "\"": "\"", "$": "$$"]
     var template = ""
-    while let character = next() {
+    while let character = readCharacter() {
       if character == quote { return template }
       if character == "\\", let escaped = rest.first.flatMap({ escapes[$0] }) {
         rest.removeFirst()
@@ -97,7 +97,7 @@ struct DotEnvFile {
     return text
   }
 
-  private mutating func next() -> Character? {
+  private mutating func readCharacter() -> Character? {
     if rest.first?.isNewline == true { line += 1 }
     return rest.popFirst()
   }

@@ -7,26 +7,26 @@ extension ProjectLoader {
   private static let parsedMax = 2000
 
   /// Merges the files in order. Their relative paths are resolved against `base`.
-  mutating func merge(_ paths: [String], base: String, depth: Int) throws(ComposeFinding)
+  mutating func mergeFiles(_ paths: [String], base: String, depth: Int) throws(ComposeFinding)
     -> ComposeField
   {
     var merged = ComposeField([:], name: "top level") { _ in "\(displayPath(paths.first ?? base)):1"
     }
     for path in paths {
-      let written = try document(at: path, base: base)
+      let written = try loadDocument(at: path, base: base)
       var layer = written
       for service in written["services"]?.members ?? [] {
-        layer["services"]?[service.name] = try extended(service, in: written, base: base, depth: 0)
+        layer["services"]?[service.name] = try resolveExtends(service, in: written, base: base, depth: 0)
       }
       for entry in try written["include"]?.list() ?? [] {
-        merged = merged.merging(try included(entry, base: base, depth: depth))
+        merged = merged.merging(try loadInclude(entry, base: base, depth: depth))
       }
       layer["include"] = nil
       merged = merged.merging(layer)
     }
     merged = merged.withoutResets
     for service in merged["services"]?.members ?? [] {
-      merged["services"]?[service.name] = try completed(service, base: base)
+      merged["services"]?[service.name] = try completeService(service, base: base)
     }
     return merged
   }
@@ -51,7 +51,7 @@ extension ProjectLoader {
   mutating func parse(_ path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> ComposeField
   {
-    let (text, file) = (try bytes(ofRequired: path, for: field), displayPath(path))
+    let (text, file) = (try readContents(ofRequired: path, for: field), displayPath(path))
     parsedCount += 1
     guard parsedCount <= Self.parsedMax else {
       throw ComposeFinding(at: file, "a project can read at most \(Self.parsedMax) files")
@@ -83,15 +83,15 @@ extension ProjectLoader {
     }
   }
 
-  private mutating func document(at path: String, base: String, for field: ComposeField? = nil)
+  private mutating func loadDocument(at path: String, base: String, for field: ComposeField? = nil)
     throws(ComposeFinding) -> ComposeField
   {
     let written = try parse(path, for: field)
-    let syntax = LongSyntax(directory: base, home: variables.values["HOME"])
-    return try syntax.document(variables.interpolate(written))
+    let syntax = LongSyntaxNormalizer(directory: base, home: variables.values["HOME"])
+    return try syntax.normalizeDocument(variables.interpolate(written))
   }
 
-  private mutating func extended(
+  private mutating func resolveExtends(
     _ service: ComposeField, in own: ComposeField, base: String, depth: Int
   )
     throws(ComposeFinding) -> ComposeField
@@ -104,68 +104,68 @@ extension ProjectLoader {
     if let file = written["file"] {
       let path = ComposePath.resolve(try file.text(), in: base)
       base = ComposePath.directory(of: path)
-      source = try document(at: path, base: base, for: file)
+      source = try loadDocument(at: path, base: base, for: file)
     }
-    let name = try LongSyntax.wrapped(written, in: "service").required("service").text()
+    let name = try LongSyntaxNormalizer.wrapInMapping(written, in: "service").requiredMember("service").text()
     guard let parent = source["services"]?[name] else {
       throw written.error("no such service: \(name)")
     }
-    var merged = try extended(parent, in: source, base: base, depth: depth + 1).merging(service)
+    var merged = try resolveExtends(parent, in: source, base: base, depth: depth + 1).merging(service)
     merged["extends"] = nil
     return service.with(content: merged.content)
   }
 
   /// Loads an included file as a separate project, with its own directory and `.env`.
-  private mutating func included(_ written: ComposeField, base: String, depth: Int)
+  private mutating func loadInclude(_ written: ComposeField, base: String, depth: Int)
     throws(ComposeFinding)
     -> ComposeField
   {
     guard depth < Self.depthMax else {
       throw written.error("circular `include` reference between files")
     }
-    let entry = LongSyntax.wrapped(written, in: "path")
-    func paths(_ key: String) throws(ComposeFinding) -> [String] {
-      try entry[key]?.texts().map { ComposePath.resolve($0, in: base) } ?? []
+    let entry = LongSyntaxNormalizer.wrapInMapping(written, in: "path")
+    func resolvedPaths(_ key: String) throws(ComposeFinding) -> [String] {
+      try entry[key]?.stringList().map { ComposePath.resolve($0, in: base) } ?? []
     }
-    guard let first = try paths("path").first else { throw entry.error("`path` is missing") }
-    _ = try bytes(ofRequired: first, for: entry)
-    let ownBase = try paths("project_directory").first ?? ComposePath.directory(of: first)
+    guard let first = try resolvedPaths("path").first else { throw entry.error("`path` is missing") }
+    _ = try readContents(ofRequired: first, for: entry)
+    let ownBase = try resolvedPaths("project_directory").first ?? ComposePath.directory(of: first)
     let outer = variables.values
     defer { variables.values = outer }
-    try loadVariables(from: paths("env_file"), orIn: ownBase)
-    return try merge(paths("path"), base: ownBase, depth: depth + 1)
+    try loadVariables(from: resolvedPaths("env_file"), orIn: ownBase)
+    return try mergeFiles(resolvedPaths("path"), base: ownBase, depth: depth + 1)
   }
 
   /// Completes a service with the values from its `env_file`s, the caller's environment and its
   /// base directory.
-  private mutating func completed(_ written: ComposeField, base: String) throws(ComposeFinding)
+  private mutating func completeService(_ written: ComposeField, base: String) throws(ComposeFinding)
     -> ComposeField
   {
     var service = written
-    var environment = service.with([:])
+    var environment = service.withValue([:])
     for entry in try service["env_file"]?.list() ?? [] {
-      let path = try entry.required("path").text()
-      if try entry["required"]?.boolean() == false, try bytes(of: path) == nil { continue }
-      var file = try DotEnvFile(bytes(ofRequired: path, for: entry), name: displayPath(path))
-      let entries = try file.entries(outer: &variables, isRaw: entry["format"]?.text() == "raw")
-      for (key, value) in entries.sorted(by: <) { environment[key] = entry.with(.string(value)) }
+      let path = try entry.requiredMember("path").text()
+      if try entry["required"]?.boolean() == false, try readFile(of: path) == nil { continue }
+      var file = try DotEnvFile(readContents(ofRequired: path, for: entry), name: displayPath(path))
+      let entries = try file.parseEntries(outer: &variables, isRaw: entry["format"]?.text() == "raw")
+      for (key, value) in entries.sorted(by: <) { environment[key] = entry.withValue(.string(value)) }
     }
     service["env_file"] = nil
-    if let own = service["environment"] { environment = environment.merging(inheriting(own)) }
+    if let own = service["environment"] { environment = environment.merging(inheritingEnvironment(own)) }
     if !environment.members.isEmpty { service["environment"] = environment }
     if var build = service["build"] {
-      build["args"] = build["args"].map(inheriting)
-      build["context"] = build["context"] ?? build.with(.string(base))
+      build["args"] = build["args"].map(inheritingEnvironment)
+      build["context"] = build["context"] ?? build.withValue(.string(base))
       service["build"] = build
     }
     return service
   }
 
   /// Sets each key that has no value to the caller's environment variable of that name.
-  private func inheriting(_ mapping: ComposeField) -> ComposeField {
+  private func inheritingEnvironment(_ mapping: ComposeField) -> ComposeField {
     let members = mapping.members.map { member in
       guard member.isNull, let value = variables.values[member.name] else { return member }
-      return member.with(.string(value))
+      return member.withValue(.string(value))
     }
     return mapping.with(content: .mapping(members))
   }

@@ -14,14 +14,14 @@ extension ProjectLoader {
       "the command line"
     }
     return document.merging(
-      try LongSyntax(directory: directory, home: variables.values["HOME"]).document(written))
+      try LongSyntaxNormalizer(directory: directory, home: variables.values["HOME"]).normalizeDocument(written))
   }
 }
 
 extension ComposeField {
   /// Adds a copy of a service for `compose run`. The copy runs once and has none of the service's
   /// host names.
-  public mutating func addOneOff(named name: String, of service: String, keepsPorts: Bool)
+  public mutating func addOneOffService(named name: String, of service: String, keepsPorts: Bool)
     throws(ComposeFinding)
   {
     guard var copy = self["services"]?[service] else {
@@ -31,9 +31,9 @@ extension ComposeField {
       copy[key] = nil
     }
     copy["deploy"]?["restart_policy"] = nil
-    copy["scale"] = with(1)
-    copy["healthcheck"] = with(["disable": true])
-    copy[Service.oneOffKey] = with(.string(service))
+    copy["scale"] = withValue(1)
+    copy["healthcheck"] = withValue(["disable": true])
+    copy[Service.oneOffKey] = withValue(.string(service))
     self["services"]?[name] = copy
   }
 

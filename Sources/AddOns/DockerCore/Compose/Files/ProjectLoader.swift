@@ -19,7 +19,7 @@ public struct ProjectLoader {
   public var projectDirectory: String?
 
   let directory: String
-  var variables: Variables
+  var variables: VariableInterpolator
   var parsedCount = 0
   private let read: (String) throws -> Bytes?
 
@@ -34,7 +34,7 @@ public struct ProjectLoader {
   ) {
     self.directory = directory
     self.read = read
-    variables = Variables(values: environment)
+    variables = VariableInterpolator(values: environment)
   }
 
   public var warnings: [ComposeFinding] { variables.warnings.distinct(by: \.message) }
@@ -43,53 +43,53 @@ public struct ProjectLoader {
   public var environment: [String: String] { variables.values }
 
   public mutating func load() throws(ComposeFinding) -> ComposeField {
-    let (name, paths, base) = try locate()
-    var document = try merge(paths, base: base, depth: 0)
-    document["name"] = document.with(.string(name))
+    let (name, paths, base) = try locateProject()
+    var document = try mergeFiles(paths, base: base, depth: 0)
+    document["name"] = document.withValue(.string(name))
     return document
   }
 
   /// Returns the project's name as written, which needs no variables to be set.
   public mutating func projectName() throws(ComposeFinding) -> String {
     if let name { return name }
-    return try locate().name
+    return try locateProject().name
   }
 
   /// Returns the services and volumes that the files declare. As with Docker, a project name
   /// without a file selects the whole project, and the result is nil.
-  public mutating func declarations() throws(ComposeFinding) -> Declarations? {
+  public mutating func declarations() throws(ComposeFinding) -> DeclaredNames? {
     if name != nil, files.isEmpty, projectDirectory == nil, variables.values["COMPOSE_FILE"] == nil
     {
       return nil
     }
     do {
       let document = try load()
-      return try Declarations(document, profiles: profiles)
+      return try DeclaredNames(document, profiles: profiles)
     } catch {
       // A project can be removed although a required variable or an env_file is missing.
       var documents: [ComposeField] = []
-      for path in try locate().paths { documents.append(try parse(path)) }
-      return Declarations(unresolved: documents)
+      for path in try locateProject().paths { documents.append(try parse(path)) }
+      return DeclaredNames(unresolved: documents)
     }
   }
 
-  private mutating func locate() throws(ComposeFinding) -> (
+  private mutating func locateProject() throws(ComposeFinding) -> (
     name: String, paths: [String], base: String
   ) {
     let paths = try findFiles()
-    let base = projectDirectory.map(absolute) ?? ComposePath.directory(of: paths[0])
-    try loadVariables(from: environmentFiles.map(absolute), orIn: base)
-    if profiles.isEmpty { profiles = setting("COMPOSE_PROFILES", separator: ",") }
-    let written = try name(in: paths)
-    let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
+    let base = projectDirectory.map(absolutePath) ?? ComposePath.directory(of: paths[0])
+    try loadVariables(from: environmentFiles.map(absolutePath), orIn: base)
+    if profiles.isEmpty { profiles = splitVariable("COMPOSE_PROFILES", separator: ",") }
+    let written = try declaredProjectName(in: paths)
+    let chosen = name ?? splitVariable("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
     let project = chosen ?? String(base.split(byte: "/").last ?? "root")
-    variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? ObjectName.label(project)
+    variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? KubernetesNames.dnsLabel(project)
     return (project, paths, base)
   }
 
   /// Reads the secrets and configs that the project's services use, except external ones.
-  public func contents(of project: Project) throws(ComposeFinding) -> [FileObject: Bytes] {
-    var contents: [FileObject: Bytes] = [:]
+  public func secretAndConfigContents(of project: Project) throws(ComposeFinding) -> [FileObjectReference: Bytes] {
+    var contents: [FileObjectReference: Bytes] = [:]
     for file in project.services.flatMap(\.files) where !file.isExternal {
       let bytes = try content(of: file.definition)
       guard bytes.count <= 1 << 20 else {
@@ -104,8 +104,8 @@ public struct ProjectLoader {
   private func content(of definition: ComposeField) throws(ComposeFinding) -> Bytes {
     if let text = try definition["content"]?.text() { return Bytes(text) }
     guard let variable = try definition["environment"]?.text() else {
-      let file = try definition.required("file")
-      return try bytes(ofRequired: file.text(), for: file)
+      let file = try definition.requiredMember("file")
+      return try readContents(ofRequired: file.text(), for: file)
     }
     guard let value = variables.values[variable] else {
       throw definition.error("environment variable \(variable) is not set")
@@ -114,15 +114,15 @@ public struct ProjectLoader {
   }
 
   private mutating func findFiles() throws(ComposeFinding) -> [String] {
-    if !files.isEmpty { return files.map(absolute) }
-    var searchPath = projectDirectory.map(absolute) ?? directory
-    try loadVariables(from: environmentFiles.map(absolute), orIn: searchPath)
-    let listed = setting("COMPOSE_FILE", separator: ":")
-    if !listed.isEmpty { return listed.map(absolute) }
+    if !files.isEmpty { return files.map(absolutePath) }
+    var searchPath = projectDirectory.map(absolutePath) ?? directory
+    try loadVariables(from: environmentFiles.map(absolutePath), orIn: searchPath)
+    let listed = splitVariable("COMPOSE_FILE", separator: ":")
+    if !listed.isEmpty { return listed.map(absolutePath) }
     while true {
-      if let main = try first(of: Self.defaultNames, in: searchPath) {
+      if let main = try firstExistingFile(of: Self.defaultNames, in: searchPath) {
         let overrides = Self.defaultNames.map { $0.replacing(bytes: ".", with: ".override.") }
-        return [main, try first(of: overrides, in: searchPath)].compactMap(\.self)
+        return [main, try firstExistingFile(of: overrides, in: searchPath)].compactMap(\.self)
       }
       guard searchPath != "/" else {
         throw ComposeFinding(
@@ -134,15 +134,15 @@ public struct ProjectLoader {
     }
   }
 
-  private func first(of names: [String], in searchPath: String) throws(ComposeFinding) -> String? {
+  private func firstExistingFile(of names: [String], in searchPath: String) throws(ComposeFinding) -> String? {
     for name in names {
       let path = ComposePath.resolve(name, in: searchPath)
-      if try bytes(of: path) != nil { return path }
+      if try readFile(of: path) != nil { return path }
     }
     return nil
   }
 
-  private mutating func name(in paths: [String]) throws(ComposeFinding) -> String? {
+  private mutating func declaredProjectName(in paths: [String]) throws(ComposeFinding) -> String? {
     for path in paths.reversed() {
       if let name = try parse(path)["name"] { return try variables.interpolate(name).text() }
     }
@@ -154,24 +154,24 @@ public struct ProjectLoader {
   mutating func loadVariables(from paths: [String], orIn searchPath: String) throws(ComposeFinding)
   {
     let outer = variables.values
-    let defaults = try first(of: [".env"], in: searchPath).map { [$0] } ?? []
+    let defaults = try firstExistingFile(of: [".env"], in: searchPath).map { [$0] } ?? []
     for path in paths.isEmpty ? defaults : paths {
-      var file = try DotEnvFile(bytes(ofRequired: path), name: displayPath(path))
-      for (key, value) in try file.entries(outer: &variables) {
+      var file = try DotEnvFile(readContents(ofRequired: path), name: displayPath(path))
+      for (key, value) in try file.parseEntries(outer: &variables) {
         variables.values[key] = outer[key] ?? value
       }
     }
   }
 
-  private func setting(_ variable: String, separator: Character) -> [String] {
+  private func splitVariable(_ variable: String, separator: Character) -> [String] {
     variables.values[variable, default: ""].split(separator: separator).map(String.init)
   }
 
-  private func absolute(_ path: String) -> String { ComposePath.resolve(path, in: directory) }
+  private func absolutePath(_ path: String) -> String { ComposePath.resolve(path, in: directory) }
 
   func displayPath(_ path: String) -> String { String(path.trimmingPrefix(directory + "/")) }
 
-  func bytes(of path: String) throws(ComposeFinding) -> Bytes? {
+  func readFile(of path: String) throws(ComposeFinding) -> Bytes? {
     do {
       return try read(path)
     } catch {
@@ -180,10 +180,10 @@ public struct ProjectLoader {
   }
 
   /// Reads a file that must exist. If it is missing, the error points to `field`.
-  func bytes(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
+  func readContents(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> Bytes
   {
-    if let bytes = try bytes(of: path) { return bytes }
+    if let bytes = try readFile(of: path) { return bytes }
     throw field?.error("no such file: \(displayPath(path))")
       ?? ComposeFinding(at: displayPath(path), "no such file")
   }

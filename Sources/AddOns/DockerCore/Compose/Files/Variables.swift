@@ -2,7 +2,7 @@ import Base
 import JSON
 
 /// Replaces `$NAME` and `${NAME:-default}` (Compose specification, "Interpolation").
-struct Variables {
+struct VariableInterpolator {
   var values: [String: String]
   var warnings: [ComposeFinding] = []
 
@@ -16,7 +16,7 @@ struct Variables {
     switch field.content {
     case .scalar(let value):
       guard let text = value.string else { return field }
-      return field.with(.string(try expand(text[...], at: field.location)))
+      return field.withValue(.string(try expand(text[...], at: field.location)))
     case .list(var children), .mapping(var children):
       for index in children.indices { children[index] = try interpolate(children[index]) }
       return field.with(content: field.isMapping ? .mapping(children) : .list(children))
@@ -27,7 +27,7 @@ struct Variables {
   static func escaping(_ field: ComposeField) -> ComposeField {
     switch field.content {
     case .scalar(let value):
-      value.string.map { field.with(.string($0.replacing(bytes: "$", with: "$$"))) } ?? field
+      value.string.map { field.withValue(.string($0.replacing(bytes: "$", with: "$$"))) } ?? field
     case .list(let elements): field.with(content: .list(elements.map(escaping)))
     case .mapping(let members): field.with(content: .mapping(members.map(escaping)))
     }
@@ -42,7 +42,7 @@ struct Variables {
       if character != "$" {
         result.append(character)
       } else if rest.first == "{" {
-        result += try evaluate(Self.readBraces(&rest, at: location), at: location, depth: depth + 1)
+        result += try evaluate(Self.readBracedExpression(&rest, at: location), at: location, depth: depth + 1)
       } else if let name = Self.readName(&rest) {
         result += value(of: name, at: location)
       } else {
@@ -99,7 +99,7 @@ struct Variables {
     return String(name)
   }
 
-  private static func readBraces(_ rest: inout Substring, at location: String)
+  private static func readBracedExpression(_ rest: inout Substring, at location: String)
     throws(ComposeFinding)
     -> Substring
   {

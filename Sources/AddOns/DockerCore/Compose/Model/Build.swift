@@ -1,7 +1,7 @@
 import Base
 
 /// Specifies how a service's image is built.
-public struct Build: Hashable, Sendable {
+public struct ComposeBuildSettings: Hashable, Sendable {
   /// The absolute path of the build context.
   public let context: String
   public let dockerfile: String
@@ -22,9 +22,9 @@ public struct Build: Hashable, Sendable {
   public var dockerfilePath: String { ComposePath.resolve(dockerfile, in: context) }
 
   init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
-    context = try field.required("context").text()
+    context = try field.requiredMember("context").text()
     guard context.hasPrefix(bytes: "/") else {
-      throw field.unsupported(
+      throw field.unsupportedError(
         "a remote build context; clone \(context) and set `context` to the local directory")
     }
     dockerfile = try field["dockerfile"]?.text() ?? "Dockerfile"

@@ -14,9 +14,9 @@ public struct ComposePort: Hashable, Sendable {
   public let mode: String?
 
   init(_ field: ComposeField) throws(ComposeFinding) {
-    target = try field.required("target").integer(in: 1...65535)
+    target = try field.requiredMember("target").integer(in: 1...65535)
     let outer = try field["published"]?.text() ?? ""
-    published = ["", "0"].contains(outer) ? nil : try LongSyntax.portRange(outer, in: field).first
+    published = ["", "0"].contains(outer) ? nil : try LongSyntaxNormalizer.portRange(outer, in: field).first
     let address = try field["host_ip"]?.text()
     hostAddress = address == "0.0.0.0" ? nil : address
     transport = try field["protocol"]?.text().uppercased() ?? "TCP"
@@ -26,7 +26,7 @@ public struct ComposePort: Hashable, Sendable {
     }
     // A node port would be open at all addresses.
     if published == nil, let hostAddress {
-      throw field.unsupported(
+      throw field.unsupportedError(
         "host IP \(hostAddress) without a host port; specify the host port or remove the IP")
     }
   }

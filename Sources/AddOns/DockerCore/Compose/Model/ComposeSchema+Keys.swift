@@ -4,8 +4,8 @@ extension ComposeSchema {
     supported: "name services",
     rejected: ["models": "define a service that runs the AI model instead"],
     nested: [
-      "networks": each(network), "volumes": each(volume), "secrets": each(file),
-      "configs": each(file),
+      "networks": mappingSchema(network), "volumes": mappingSchema(volume), "secrets": mappingSchema(file),
+      "configs": mappingSchema(file),
     ])
 
   static let service = ComposeSchema(
@@ -35,19 +35,19 @@ extension ComposeSchema {
     ],
     nested: [
       "build": build, "deploy": deploy, "volumes": mount, "secrets": fileMount,
-      "configs": fileMount, "networks": each(attachment),
+      "configs": fileMount, "networks": mappingSchema(attachment),
       "ports": ComposeSchema(
         supported: "target published host_ip protocol mode name app_protocol", isListElement: true),
       "healthcheck": ComposeSchema(
         supported: "test interval timeout retries start_period start_interval disable"),
-      "depends_on": each(
+      "depends_on": mappingSchema(
         ComposeSchema(supported: "condition required restart")),
     ])
 
   private static let devices = "list the device files under `devices`"
   private static let oneNetwork = "all pods get their addresses from the cluster network"
 
-  private static func each(_ entry: ComposeSchema) -> ComposeSchema {
+  private static func mappingSchema(_ entry: ComposeSchema) -> ComposeSchema {
     ComposeSchema(nested: ["*": entry])
   }
 

@@ -31,29 +31,29 @@ public struct ComposeSchema: Sendable {
     switch field.content {
     case .list(let elements):
       isListElement || elements.isEmpty
-        ? elements.flatMap(findings(in:)) : [field.expected("a mapping")]
+        ? elements.flatMap(findings(in:)) : [field.unexpectedValueError("a mapping")]
     case .mapping(let members): members.flatMap(findings(ofMember:))
-    case .scalar(let value): value.isNull ? [] : [field.expected("a mapping")]
+    case .scalar(let value): value.isNull ? [] : [field.unexpectedValueError("a mapping")]
     }
   }
 
   private func findings(ofMember member: ComposeField) -> [ComposeFinding] {
-    func listsMember(_ keys: String) -> Bool { keys.split(byte: " ").contains(member.name[...]) }
+    func containsMemberName(_ keys: String) -> Bool { keys.split(byte: " ").contains(member.name[...]) }
     if let inner = nested[member.name] ?? nested["*"] { return inner.findings(in: member) }
-    if listsMember(supported) || member.name.hasPrefix("x-") { return [] }
+    if containsMemberName(supported) || member.name.hasPrefix("x-") { return [] }
     let isEmptyValue = ([.null, false, "", [], [:]] as [JSONValue]).contains(member.json)
-    if let reason = ignored.first(where: { listsMember($0.key) })?.value {
+    if let reason = ignored.first(where: { containsMemberName($0.key) })?.value {
       return isEmptyValue ? [] : [member.warning("has no effect: \(reason)")]
     }
-    if let reason = rejected.first(where: { listsMember($0.key) })?.value {
-      return isEmptyValue ? [] : [member.unsupported(reason)]
+    if let reason = rejected.first(where: { containsMemberName($0.key) })?.value {
+      return isEmptyValue ? [] : [member.unsupportedError(reason)]
     }
     let known = supported.split(byte: " ").map(String.init) + nested.keys.sorted()
-    let hint = Spelling.nearest(to: member.name, among: known).map { "did you mean `\($0)`?" }
+    let hint = SpellingSuggester.nearest(to: member.name, among: known).map { "did you mean `\($0)`?" }
     return [member.error("unknown key; \(hint ?? "check its spelling and indentation")")]
   }
 }
 
 extension ComposeField {
-  public func unsupported(_ reason: String) -> ComposeFinding { error("not supported: \(reason)") }
+  public func unsupportedError(_ reason: String) -> ComposeFinding { error("not supported: \(reason)") }
 }

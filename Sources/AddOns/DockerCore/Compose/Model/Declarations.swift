@@ -1,7 +1,7 @@
 import JSON
 
 /// The names of the services and volumes that a project's files declare for active profiles.
-public struct Declarations: Sendable {
+public struct DeclaredNames: Sendable {
   public let services: [String]
   /// External volumes are not included.
   private(set) var volumes: [String] = []
@@ -38,7 +38,7 @@ public struct Declarations: Sendable {
 extension ComposeField {
   /// Whether this service has no profile, or one of `profiles`.
   func isActive(in profiles: [String]) throws(ComposeFinding) -> Bool {
-    let own = try self["profiles"]?.texts() ?? []
+    let own = try self["profiles"]?.stringList() ?? []
     return own.isEmpty || (own + ["*"]).contains(where: profiles.contains)
   }
 }

@@ -1,5 +1,5 @@
 /// A service that must start before the service that declares the dependency.
-public struct Dependency: Sendable {
+public struct ServiceDependency: Sendable {
   public let service: String
   let field: ComposeField
   public var condition = Condition.started
@@ -17,13 +17,13 @@ public struct Dependency: Sendable {
   }
 
   /// Reads a service's `depends_on`, `links` and `volumes_from`.
-  static func all(of service: ComposeField) throws(ComposeFinding) -> [Dependency] {
-    var all: [Dependency] = []
+  static func parseAll(of service: ComposeField) throws(ComposeFinding) -> [ServiceDependency] {
+    var all: [ServiceDependency] = []
     for entry in service["depends_on"]?.members ?? [] {
-      var dependency = Dependency(service: entry.name, field: entry)
+      var dependency = ServiceDependency(service: entry.name, field: entry)
       if let written = entry["condition"] {
         guard let condition = Condition(rawValue: try written.text()) else {
-          throw written.expected(
+          throw written.unexpectedValueError(
             "service_started, service_healthy or service_completed_successfully")
         }
         dependency.condition = condition
@@ -33,16 +33,16 @@ public struct Dependency: Sendable {
       all.append(dependency)
     }
     for entry in try service["links"]?.list() ?? [] {
-      let (name, alias) = try entry.text().cut(at: ":")
-      all.append(Dependency(service: name, field: entry, alias: alias))
+      let (name, alias) = try entry.text().splitOnce(at: ":")
+      all.append(ServiceDependency(service: name, field: entry, alias: alias))
     }
     for entry in try service["volumes_from"]?.list() ?? [] {
       let text = try entry.text()
       guard !text.hasPrefix("container:") else {
-        throw entry.unsupported("a `container:` reference; specify a service in this project")
+        throw entry.unsupportedError("a `container:` reference; specify a service in this project")
       }
       all.append(
-        Dependency(service: text.trimmingPrefix("service:").cut(at: ":").head, field: entry))
+        ServiceDependency(service: text.trimmingPrefix("service:").splitOnce(at: ":").head, field: entry))
     }
     return all
   }

@@ -1,6 +1,6 @@
 /// A secret or a config, as a file in a service's containers.
 public struct FileMount: Sendable {
-  public var object: FileObject
+  public var object: FileObjectReference
   public let target: String
   public let isExternal: Bool
   /// The entry in the top-level `secrets` or `configs`.
@@ -8,13 +8,13 @@ public struct FileMount: Sendable {
   let mode: Int
 
   init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
-    let source = try field.required("source").text()
+    let source = try field.requiredMember("source").text()
     guard let definition = document[field.name]?[source] else {
       throw field.error("\(source) is undefined; declare it in the top-level `\(field.name)`")
     }
     self.definition = definition
     let isSecret = field.name == "secrets"
-    object = FileObject(isSecret: isSecret, name: try definition["name"]?.text() ?? source)
+    object = FileObjectReference(isSecret: isSecret, name: try definition["name"]?.text() ?? source)
     target = ComposePath.resolve(
       try field["target"]?.text() ?? source, in: isSecret ? "/run/secrets" : "/")
     isExternal = try definition["external"]?.boolean() ?? false
@@ -25,7 +25,7 @@ public struct FileMount: Sendable {
 }
 
 /// Names the Secret or the ConfigMap that holds one file.
-public struct FileObject: Hashable, Sendable {
+public struct FileObjectReference: Hashable, Sendable {
   public let isSecret: Bool
   public let name: String
 
@@ -34,7 +34,7 @@ public struct FileObject: Hashable, Sendable {
 
   public init(isSecret: Bool, name: String) {
     self.isSecret = isSecret
-    self.name = ObjectName.label(name)
+    self.name = KubernetesNames.dnsLabel(name)
   }
 
   public var kind: String { isSecret ? "Secret" : "ConfigMap" }

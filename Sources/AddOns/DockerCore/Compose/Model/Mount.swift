@@ -42,20 +42,20 @@ public struct ComposeVolume: Hashable, Sendable {
   var hasReplicaDirectories = false
   var labels: [String: String] = [:]
 
-  public var claimName: String { ObjectName.label(name) }
+  public var claimName: String { KubernetesNames.dnsLabel(name) }
 
   static func anonymous(at target: String, of service: Service) -> ComposeVolume {
     ComposeVolume(
-      name: "\(service.name)-\(ObjectName.digest(target))", location: service.field.location,
+      name: "\(service.name)-\(KubernetesNames.shortChecksum(target))", location: service.field.location,
       owner: service.objectName)
   }
 }
 
 extension Service {
   /// Whether the pods need stable indexes to find their directories in a volume.
-  var isIndexed: Bool { mounts.contains(where: isIndexed) }
+  var isIndexed: Bool { mounts.contains(where: isMountedPerReplica) }
 
-  func isIndexed(_ mount: Mount) -> Bool {
+  func isMountedPerReplica(_ mount: Mount) -> Bool {
     replicas > 1 && mount.volume?.owner == objectName && mount.volume?.hasReplicaDirectories == true
   }
 }
@@ -63,7 +63,7 @@ extension Service {
 extension Mount {
   init(_ field: ComposeField, of service: Service, in document: ComposeField) throws(ComposeFinding)
   {
-    target = try field.required("target").text()
+    target = try field.requiredMember("target").text()
     isReadOnly = try field["read_only"]?.boolean() ?? false
     subpath = try field["volume"]?["subpath"]?.text()
     copiesImage = try field["volume"]?["nocopy"]?.boolean() != true && subpath == nil
@@ -72,32 +72,32 @@ extension Mount {
     switch (try field["type"]?.text() ?? "volume", try field["source"]?.text()) {
     case ("bind", _):
       source = .host(
-        path: try field.required("source").text(),
+        path: try field.requiredMember("source").text(),
         mustExist: try field["bind"]?["create_host_path"]?.boolean() == false)
-    case ("tmpfs", _): source = .memory(bytesMax: try field["tmpfs"]?["size"]?.bytes())
+    case ("tmpfs", _): source = .memory(bytesMax: try field["tmpfs"]?["size"]?.byteCount())
     case ("volume", let name?):
       guard let definition = document["volumes"]?[name] else {
         throw field.error(
           "volume \(name) is undefined; declare it in the top-level `volumes`, "
             + "or write ./\(name) for a bind mount")
       }
-      source = try Self.source(definition)
+      source = try Self.parseSource(definition)
     case ("volume", nil):
       source = service.replicas > 1 ? .scratch : .volume(.anonymous(at: target, of: service))
-    case (let type, _): throw field.unsupported("mount type \(type); use volume, bind or tmpfs")
+    case (let type, _): throw field.unsupportedError("mount type \(type); use volume, bind or tmpfs")
     }
   }
 
   /// Reads `PATH[:OPTIONS]`.
   init(tmpfs field: ComposeField) throws(ComposeFinding) {
-    let (path, options) = try field.text().cut(at: ":")
-    self.init(source: try Self.memory(options: options ?? "", in: field), target: path)
+    let (path, options) = try field.text().splitOnce(at: ":")
+    self.init(source: try Self.tmpfsSource(options: options ?? "", in: field), target: path)
     isReadOnly = (options ?? "").split(byte: ",").last { $0 == "ro" || $0 == "rw" } == "ro"
   }
 
   /// A warning that names the options of a `tmpfs` entry that have no effect.
-  static func warning(tmpfs field: ComposeField) throws(ComposeFinding) -> ComposeFinding? {
-    let ignored = (try field.text().cut(at: ":").tail ?? "").split(byte: ",").filter {
+  static func ignoredOptionsWarning(tmpfs field: ComposeField) throws(ComposeFinding) -> ComposeFinding? {
+    let ignored = (try field.text().splitOnce(at: ":").tail ?? "").split(byte: ",").filter {
       !$0.hasPrefix("size=") && !["ro", "rw", "exec", "suid", "dev", "mode=1777"].contains($0)
     }
     guard !ignored.isEmpty else { return nil }
@@ -106,26 +106,26 @@ extension Mount {
     )
   }
 
-  private static func memory(options: String, in field: ComposeField) throws(ComposeFinding)
+  private static func tmpfsSource(options: String, in field: ComposeField) throws(ComposeFinding)
     -> Source
   {
-    let size = options.split(byte: ",").first { $0.hasPrefix("size=") }?.cut(at: "=").tail
-    return .memory(bytesMax: try size.map { field.with(.string($0)) }?.bytes())
+    let size = options.split(byte: ",").first { $0.hasPrefix("size=") }?.splitOnce(at: "=").tail
+    return .memory(bytesMax: try size.map { field.withValue(.string($0)) }?.byteCount())
   }
 
-  private static func source(_ definition: ComposeField) throws(ComposeFinding) -> Source {
+  private static func parseSource(_ definition: ComposeField) throws(ComposeFinding) -> Source {
     let advice =
       "mount the storage on the host and use a bind mount, "
       + "or create a PersistentVolumeClaim and declare the volume as external"
     if let driver = definition["driver"], !["local", "default"].contains(try driver.text()) {
-      throw driver.unsupported(advice)
+      throw driver.unsupportedError(advice)
     }
     if let field = definition["driver_opts"], !field.members.isEmpty {
       let options = try field.dictionary()
-      if options["type"] == "tmpfs" { return try memory(options: options["o"] ?? "", in: field) }
+      if options["type"] == "tmpfs" { return try tmpfsSource(options: options["o"] ?? "", in: field) }
       guard options["o"]?.contains("bind") == true, let path = options["device"],
         path.hasPrefix(bytes: "/")
-      else { throw field.unsupported(advice) }
+      else { throw field.unsupportedError(advice) }
       return .host(path: path, mustExist: true)
     }
     let name = try definition["name"]?.text() ?? definition.name

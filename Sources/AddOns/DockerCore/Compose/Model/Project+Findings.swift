@@ -21,7 +21,7 @@ extension Project {
     }
     for service in services {
       all += ComposeSchema.service.findings(in: service.field)
-      all += service.findings + nameFindings(of: service)
+      all += service.findings + hostNameFindings(of: service)
     }
     return all.distinct(by: \.self)
   }
@@ -83,19 +83,19 @@ extension Project {
       let name = explicit ?? entry.name
       let isScoped = section == "volumes" && explicit == nil && entry["external"]?.json != true
       let dockerName = isScoped ? "\(givenName)_\(name)" : name
-      let label = ObjectName.label(name)
+      let label = KubernetesNames.dnsLabel(name)
       guard let other = seen.updateValue((entry.name, dockerName), forKey: label),
-        !other.dockerName.hasBytes(of: dockerName)
+        !other.dockerName.hasSameBytes(of: dockerName)
       else { return nil }
       return entry.error(
         "conflicts with \(other.key): both have the Kubernetes name \(label); rename one")
     }
   }
 
-  private func nameFindings(of service: Service) -> [ComposeFinding] {
+  private func hostNameFindings(of service: Service) -> [ComposeFinding] {
     hostNames(of: service).compactMap { name in
       let advice = "use the hostname \(service.objectName) instead"
-      guard ObjectName.service(forHost: name) != nil else {
+      guard KubernetesNames.serviceName(forHost: name) != nil else {
         return service.field.warning(
           "the name \(name) does not resolve in the cluster DNS; \(advice)")
       }

@@ -21,8 +21,8 @@ public struct Project: Sendable {
     throws(ComposeFinding)
   {
     self.document = document
-    writtenName = try document.required("name").text()
-    name = ObjectName.label(writtenName)
+    writtenName = try document.requiredMember("name").text()
+    name = KubernetesNames.dnsLabel(writtenName)
     givenName = writtenName.lowercased()
     let all = document["services"]?.members ?? []
     guard all.count <= Self.servicesMax else {
@@ -30,41 +30,41 @@ public struct Project: Sendable {
     }
     for field in all where requested.isEmpty {
       guard try field.isActive(in: profiles) else { continue }
-      try add(field.name, namedBy: field)
+      try addService(field.name, namedBy: field)
     }
-    for name in requested { try add(name, namedBy: document["services"] ?? document) }
+    for name in requested { try addService(name, namedBy: document["services"] ?? document) }
   }
 
   /// Reads a document that does not come from a file. Findings use `source` as their location.
   public init(json: JSONValue, source: String) throws(ComposeFinding) {
     let written = ComposeField(json, name: "the project") { _ in source }
-    try self.init(LongSyntax(directory: "/", home: nil).document(written))
+    try self.init(LongSyntaxNormalizer(directory: "/", home: nil).normalizeDocument(written))
   }
 
   /// A single Compose file that is equivalent to all the merged files for these services.
   public var file: JSONValue {
     var file = document
-    if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
+    if KubernetesNames.dnsLabel(givenName) == name { file["name"] = document.withValue(.string(givenName)) }
     file["services"] = document.with(
-      content: .mapping(services.map(CanonicalSyntax.service)))
+      content: .mapping(services.map(CanonicalSyntax.canonicalizeService)))
     for section in ["networks", "volumes", "secrets", "configs"] {
       guard let declared = file[section] else { continue }
-      let used = Set(services.flatMap { $0.references(to: section) })
+      let used = Set(services.flatMap { $0.referencedNames(to: section) })
       let members = declared.members.filter { used.contains($0.name) }
       file[section] = members.isEmpty ? nil : declared.with(content: .mapping(members))
     }
-    return Variables.escaping(file).json
+    return VariableInterpolator.escaping(file).json
   }
 
   public func service(named name: String) -> Service? { services.first { $0.name == name } }
 
   /// Returns the services whose dependencies have all started.
-  public func services(after started: Set<String>) -> [Service] {
+  public func startableServices(after started: Set<String>) -> [Service] {
     let outstanding = Set(services.map(\.name)).subtracting(started)
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
   }
 
-  private mutating func add(_ name: String, namedBy reference: ComposeField, path: [String] = [])
+  private mutating func addService(_ name: String, namedBy reference: ComposeField, path: [String] = [])
     throws(ComposeFinding)
   {
     guard service(named: name) == nil else { return }
@@ -79,7 +79,7 @@ public struct Project: Sendable {
     for dependency in added.dependencies {
       let other = document["services"]?[dependency.service]
       guard dependency.isRequired || other != nil && other?["profiles"] == nil else { continue }
-      try add(dependency.service, namedBy: dependency.field, path: chain)
+      try addService(dependency.service, namedBy: dependency.field, path: chain)
     }
     added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
     if let conflicting = services.first(where: { $0.objectName == added.objectName }) {
@@ -94,8 +94,8 @@ public struct Project: Sendable {
   /// Returns the mounts of the services that `volumes_from` names.
   func inheritedMounts(of consumer: Service) throws(ComposeFinding) -> [Mount] {
     var mounts: [Mount] = []
-    for entry in try consumer.field["volumes_from"]?.texts() ?? [] {
-      let (sourceName, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+    for entry in try consumer.field["volumes_from"]?.stringList() ?? [] {
+      let (sourceName, mode) = entry.trimmingPrefix("service:").splitOnce(at: ":")
       for var mount in service(named: sourceName)?.mounts ?? [] {
         if mode == "ro" { mount.isReadOnly = true }
         mounts.append(mount)
@@ -113,23 +113,23 @@ public struct Project: Sendable {
   /// Returns the service that a host name resolves to: the service of that name, or else the first
   /// one with that alias.
   func owner(ofHostName name: String) -> Service? {
-    let label = ObjectName.service(forHost: name)
+    let label = KubernetesNames.serviceName(forHost: name)
     return services.first { $0.objectName == label }
-      ?? services.first { hostNames(of: $0).contains { ObjectName.service(forHost: $0) == label } }
+      ?? services.first { hostNames(of: $0).contains { KubernetesNames.serviceName(forHost: $0) == label } }
   }
 
   /// Returns whether the service runs to completion. By default, Docker does not restart
   /// containers.
   public func isJob(_ service: Service) -> Bool {
-    awaitsCompletion(of: service) || service.restart != .always && !service.keepsDeployment
+    hasDependentAwaitingCompletion(of: service) || service.restart != .always && !service.keepsDeployment
   }
 
   /// Returns whether another service starts only after this one has exited with code 0.
-  public func awaitsCompletion(of service: Service) -> Bool {
+  public func hasDependentAwaitingCompletion(of service: Service) -> Bool {
     dependencies(on: service).contains { $0.condition == .completed }
   }
 
-  private func dependencies(on service: Service) -> [Dependency] {
+  private func dependencies(on service: Service) -> [ServiceDependency] {
     services.flatMap(\.dependencies).filter { $0.service == service.name }
   }
 }

@@ -8,15 +8,15 @@ public struct Service: Sendable {
   public let field: ComposeField
   /// The image. It may be nil until the service is built.
   public var image: String?
-  public let build: Build?
+  public let build: ComposeBuildSettings?
   public var replicas: Int
   /// The restart policy, or nil if the file does not specify one.
-  public var restart: Restart?
+  public var restart: ComposeRestartPolicy?
   public var ports: [ComposePort]
   public var exposed: [ComposePort] = []
   public var mounts: [Mount] = []
   public var files: [FileMount] = []
-  public let dependencies: [Dependency]
+  public let dependencies: [ServiceDependency]
   public var healthCheck: ComposeHealthCheck?
 
   let entrypoint: [String]?
@@ -27,7 +27,7 @@ public struct Service: Sendable {
   var addresses: StaticAddresses?
   public var runtimeClass: String? { settings.pod.runtimeClassName }
   /// The image's settings, or nil if they are not known or not applied.
-  var imageReport: ImageReport?
+  var imageReport: InspectedImageSettings?
   /// Whether the service keeps the Deployment that an earlier release chose for it.
   var keepsDeployment = false
   /// Whether the container's program starts only when a client attaches.
@@ -37,7 +37,7 @@ public struct Service: Sendable {
   var labels: [String: String] = [:]
   var findings: [ComposeFinding] = []
 
-  public enum Restart: Hashable, Sendable {
+  public enum ComposeRestartPolicy: Hashable, Sendable {
     case never, always
     case onFailure(retries: Int?)
   }
@@ -53,7 +53,7 @@ public struct Service: Sendable {
   }
 
   public var name: String { field.name }
-  public var objectName: String { ObjectName.label(name) }
+  public var objectName: String { KubernetesNames.dnsLabel(name) }
   static let oneOffKey = "x-keelson-one-off"
   /// The name of the original service, if this is a copy for `compose run`.
   public var original: String? { field[Self.oneOffKey]?.json.string }
@@ -65,7 +65,7 @@ public struct Service: Sendable {
     var own = field
     own["deploy"] = field["deploy"]?["resources"]
     for key in ["scale", "depends_on", "profiles"] { own[key] = nil }
-    return ObjectName.digest(own.json.text())
+    return KubernetesNames.shortChecksum(own.json.text())
   }
 
   /// The keys that work only if all services run on one node.
@@ -88,20 +88,20 @@ public struct Service: Sendable {
   init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     self.field = field
     image = try field["image"]?.text()
-    build = try field["build"].map { field throws(ComposeFinding) in try Build(field, in: document)
+    build = try field["build"].map { field throws(ComposeFinding) in try ComposeBuildSettings(field, in: document)
     }
     guard image?.isEmpty == false || build != nil else {
       throw ComposeSchema.service.findings(in: field).first(where: \.isError)
         ?? field.error("a service needs `image` or `build`")
     }
     replicas = try (field["scale"] ?? field["deploy"]?["replicas"])?.integer(in: 0...10_000) ?? 1
-    restart = try Self.restart(of: field)
+    restart = try Self.restartPolicy(of: field)
     ports = try field["ports"]?.list().map(ComposePort.init).distinct(by: \.self) ?? []
     namespaces = try SharedNamespaces(of: field, in: document)
-    dependencies = try Dependency.all(of: field) + namespaces.dependencies
+    dependencies = try ServiceDependency.parseAll(of: field) + namespaces.dependencies
     healthCheck = try ComposeHealthCheck(of: field)
-    entrypoint = try field["entrypoint"]?.words()
-    command = try field["command"]?.words()
+    entrypoint = try field["entrypoint"]?.commandWords()
+    command = try field["command"]?.commandWords()
     environment = try field["environment"]?.dictionary() ?? [:]
     settings = try ServicePodSettings(field, hostNamespaces: namespaces.ofHost)
     findings = settings.findings + namespaces.findings
@@ -112,7 +112,7 @@ public struct Service: Sendable {
   }
 
   /// Returns the entries of a top-level section, such as `volumes`, that the service uses.
-  func references(to section: String) -> [String] {
+  func referencedNames(to section: String) -> [String] {
     guard section != "networks" else {
       return field[section]?.members.map(\.name)
         ?? (field["network_mode"] == nil ? ["default"] : [])
@@ -121,27 +121,27 @@ public struct Service: Sendable {
     return entries.compactMap { $0["source"]?.string ?? $0.string }
   }
 
-  private static func restart(of service: ComposeField) throws(ComposeFinding) -> Restart? {
+  private static func restartPolicy(of service: ComposeField) throws(ComposeFinding) -> ComposeRestartPolicy? {
     let policy = service["deploy"]?["restart_policy"]
     guard let field = policy?["condition"] ?? service["restart"] else { return nil }
-    switch try field.text().cut(at: ":") {
+    switch try field.text().splitOnce(at: ":") {
     case ("", nil): return nil
     case ("no", nil), ("none", nil), ("false", nil): return .never
     case ("always", nil), ("unless-stopped", nil), ("any", nil): return .always
     case ("on-failure", let count):
-      let limit = count.map { field.with(.string($0)) } ?? policy?["max_attempts"]
+      let limit = count.map { field.withValue(.string($0)) } ?? policy?["max_attempts"]
       return .onFailure(retries: try limit?.integer())
-    default: throw field.expected("`no`, `always`, `on-failure` or `unless-stopped`")
+    default: throw field.unexpectedValueError("`no`, `always`, `on-failure` or `unless-stopped`")
     }
   }
 
   private mutating func readNetworks(in document: ComposeField) throws(ComposeFinding) {
     for entry in try field["expose"]?.list() ?? [] {
-      exposed += try LongSyntax.ports(entry).map(ComposePort.init)
+      exposed += try LongSyntaxNormalizer.parsePorts(entry).map(ComposePort.init)
     }
-    for key in ["container_name", "hostname"] { aliases += try field[key]?.texts() ?? [] }
+    for key in ["container_name", "hostname"] { aliases += try field[key]?.stringList() ?? [] }
     let listed = field["networks"]?.members ?? []
-    for entry in listed.isEmpty ? field.with(["default": [:]]).members : listed {
+    for entry in listed.isEmpty ? field.withValue(["default": [:]]).members : listed {
       let definition = document["networks"]?[entry.name]
       guard definition != nil || entry.name == "default" else {
         throw entry.error("undefined network; declare it in the top-level `networks`")
@@ -152,7 +152,7 @@ public struct Service: Sendable {
       network.sharedName =
         try definition?["name"]?.text() ?? (network.isExternal ? entry.name : nil)
       networks.append(network)
-      aliases += try entry["aliases"]?.texts() ?? []
+      aliases += try entry["aliases"]?.stringList() ?? []
     }
     guard let mode = try field["network_mode"]?.text(), !["", "bridge", "default"].contains(mode)
     else {
@@ -164,7 +164,7 @@ public struct Service: Sendable {
     if !namespaces.ofHost.contains(.network) { networks = [] }
     for sysctl in field["sysctls"]?.members ?? []
     where namespaces.owners[.network] != nil && sysctl.name.hasPrefix(bytes: "net.") {
-      findings.append(sysctl.unsupported("set it on the service that owns the network namespace"))
+      findings.append(sysctl.unsupportedError("set it on the service that owns the network namespace"))
     }
     if let written = field["ports"], !ports.isEmpty {
       findings.append(written.warning("has no effect with `network_mode: \(mode)`"))
@@ -177,7 +177,7 @@ public struct Service: Sendable {
       let mount = try Mount(entry, of: self, in: document)
       if case .host(let path, _) = mount.source, path.hasSuffix("/docker.sock") {
         findings.append(
-          entry.unsupported(
+          entry.unsupportedError(
             "cannot mount \(path) because Keelson does not run Docker Engine; "
               + "to start without the mount, add --skip-docker-socket"))
       }
@@ -185,17 +185,17 @@ public struct Service: Sendable {
     }
     mounts += try field["tmpfs"]?.list().map(Mount.init(tmpfs:)) ?? []
     for entry in try field["tmpfs"]?.list() ?? [] {
-      if let warning = try Mount.warning(tmpfs: entry) { findings.append(warning) }
+      if let warning = try Mount.ignoredOptionsWarning(tmpfs: entry) { findings.append(warning) }
     }
-    if let size = try field["shm_size"]?.bytes() {
+    if let size = try field["shm_size"]?.byteCount() {
       mounts.append(Mount(source: .memory(bytesMax: size), target: "/dev/shm"))
     }
     for entry in try field["devices"]?.list() ?? [] {
       let (path, access) = (
-        try entry.required("source").text(), try entry["permissions"]?.text() ?? "rwm"
+        try entry.requiredMember("source").text(), try entry["permissions"]?.text() ?? "rwm"
       )
       guard path.hasPrefix(bytes: "/dev"), ContainerControl.isDeviceAccess(access) else {
-        throw entry.expected("a path in /dev, and permissions such as rwm")
+        throw entry.unexpectedValueError("a path in /dev, and permissions such as rwm")
       }
       var mount = Mount(
         source: .host(path: path, mustExist: true), target: try entry["target"]?.text() ?? path)
@@ -210,7 +210,7 @@ public struct Service: Sendable {
 
   private mutating func readLabels() throws(ComposeFinding) {
     for label in ["labels", "annotations"].flatMap({ field[$0]?.members ?? [] }) {
-      if ObjectName.isAnnotationKey(label.name) {
+      if KubernetesNames.isAnnotationKey(label.name) {
         labels[label.name] = label.isNull ? "" : try label.text()
       } else {
         findings.append(label.warning("has no effect: the key is not a valid annotation key"))

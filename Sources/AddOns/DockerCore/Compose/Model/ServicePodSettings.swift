@@ -14,15 +14,15 @@ struct ServicePodSettings {
   private(set) var findings: [ComposeFinding] = []
 
   init(_ service: ComposeField, hostNamespaces: Set<SharedNamespaces.Kind>) throws(ComposeFinding) {
-    try readProcess(service)
+    try readProcessSettings(service)
     try readResources(service)
     try readNamespaces(service, ofHost: hostNamespaces)
-    try readNames(service)
-    try readSecurity(service)
+    try readHostnames(service)
+    try readSecurityContext(service)
   }
 
-  private mutating func readProcess(_ service: ComposeField) throws(ComposeFinding) {
-    container.json["workingDir"] = .text(try service["working_dir"]?.text())
+  private mutating func readProcessSettings(_ service: ComposeField) throws(ComposeFinding) {
+    container.json["workingDir"] = .optionalString(try service["working_dir"]?.text())
     if let runtime = try service["runtime"]?.text(), !["", "runc"].contains(runtime) {
       pod.runtimeClassName = runtime
     }
@@ -41,7 +41,7 @@ struct ServicePodSettings {
     func amounts(cores: ComposeField?, memory: ComposeField?) throws(ComposeFinding) -> JSONObject {
       var amounts = JSONObject()
       if let count = try cores?.millicores(), count > 0 { amounts["cpu"] = .string("\(count)m") }
-      if let count = try memory?.bytes(), count > 0 { amounts["memory"] = .quantity(bytes: count) }
+      if let count = try memory?.byteCount(), count > 0 { amounts["memory"] = .quantity(bytes: count) }
       return amounts
     }
     let resources = service["deploy"]?["resources"]
@@ -66,11 +66,11 @@ struct ServicePodSettings {
     if try service["init"]?.boolean() == true, !pod.hostPID { pod.shareProcessNamespace = true }
   }
 
-  private mutating func readNames(_ service: ComposeField) throws(ComposeFinding) {
+  private mutating func readHostnames(_ service: ComposeField) throws(ComposeFinding) {
     if pod.hostNetwork {
       pod.dnsPolicy = "ClusterFirstWithHostNet"
     } else if let field = service["hostname"], field.json != "" {
-      let name = ObjectName.label(try field.text().cut(at: ".").head)
+      let name = KubernetesNames.dnsLabel(try field.text().splitOnce(at: ".").head)
       pod.json["hostname"] = .string(name)
       if try name != field.text() {
         findings.append(field.warning("the pod's hostname must be a DNS label; using \(name)"))
@@ -81,25 +81,25 @@ struct ServicePodSettings {
         servers.warning(
           "has no effect: the cluster DNS server forwards queries to the host's DNS servers"))
     }
-    let options = try service["dns_opt"]?.texts().map { $0.cut(at: ":") } ?? []
+    let options = try service["dns_opt"]?.stringList().map { $0.splitOnce(at: ":") } ?? []
     pod.json["dnsConfig"] = .omittingEmpty([
-      "searches": .texts(try service["dns_search"]?.texts() ?? []),
+      "searches": .stringArray(try service["dns_search"]?.stringList() ?? []),
       "options": .array(
-        options.map { .omittingEmpty(["name": .string($0.head), "value": .text($0.tail)]) }),
+        options.map { .omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)]) }),
     ])
     for host in service["extra_hosts"]?.members ?? [] {
-      hosts += try host.texts().map { (host.name.lowercased(), $0.filter { !"[] ".contains($0) }) }
+      hosts += try host.stringList().map { (host.name.lowercased(), $0.filter { !"[] ".contains($0) }) }
     }
   }
 
-  private mutating func readSecurity(_ service: ComposeField) throws(ComposeFinding) {
+  private mutating func readSecurityContext(_ service: ComposeField) throws(ComposeFinding) {
     func capabilities(_ key: String) throws(ComposeFinding) -> [String] {
-      try service[key]?.texts().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? []
+      try service[key]?.stringList().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? []
     }
-    var context = CoreV1.SecurityContext(try user(service["user"]?.text() ?? ""))
+    var context = CoreV1.SecurityContext(try parseUserIDs(service["user"]?.text() ?? ""))
     if try service["privileged"]?.boolean() == true { context.privileged = true }
     if let rules = service["device_cgroup_rules"], rules.json != [], context.privileged != true {
-      findings.append(rules.unsupported("list the device files under `devices`"))
+      findings.append(rules.unsupportedError("list the device files under `devices`"))
     }
     if try service["read_only"]?.boolean() == true { context.readOnlyRootFilesystem = true }
     let (added, dropped) = (try capabilities("cap_add"), try capabilities("cap_drop"))
@@ -107,7 +107,7 @@ struct ServicePodSettings {
     // Docker filters system calls by default.
     context.seccompProfile = .init { $0.type = "RuntimeDefault" }
     for option in try service["security_opt"]?.list() ?? [] {
-      switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
+      switch try option.text().replacing(bytes: "=", with: ":").splitOnce(at: ":") {
       case ("no-new-privileges", let value):
         context.allowPrivilegeEscalation = value == "false"
       case ("seccomp", "unconfined"): context.seccompProfile?.type = "Unconfined"
@@ -115,22 +115,22 @@ struct ServicePodSettings {
       case ("label", "disable"): break
       case ("apparmor", let profile?):
         context.appArmorProfile = .init { ($0.type, $0.localhostProfile) = ("Localhost", profile) }
-      default: findings.append(option.unsupported(try option.text()))
+      default: findings.append(option.unsupportedError(try option.text()))
       }
     }
     container.securityContext = .init(value: .omittingEmpty(context.value))
-    let groups = try service["group_add"]?.texts() ?? []
+    let groups = try service["group_add"]?.stringList() ?? []
     let names = groups.filter { Int($0) == nil }.joined(separator: ",")
     if !names.isEmpty { annotations[ContainerControl.groupsAnnotation] = names }
     pod.json["securityContext"] = .omittingEmpty([
       "supplementalGroups": .array(groups.compactMap { Int($0) }.map { .integer($0) }),
-      "sysctls": .namedValues(try service["sysctls"]?.dictionary() ?? [:]),
+      "sysctls": .nameValueList(try service["sysctls"]?.dictionary() ?? [:]),
     ])
   }
 
   /// Kubernetes accepts only numeric IDs. Names are resolved by the node, which has the image's
   /// accounts.
-  private mutating func user(_ written: String) -> JSONObject {
+  private mutating func parseUserIDs(_ written: String) -> JSONObject {
     var context = JSONObject()
     for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {
       guard let number = part == "root" ? 0 : Int(part) else {

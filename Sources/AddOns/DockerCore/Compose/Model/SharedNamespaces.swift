@@ -11,26 +11,26 @@ struct SharedNamespaces {
   private(set) var owners: [Kind: String] = [:]
   /// Whether another service joins a namespace of this one.
   private(set) var isJoined = false
-  private(set) var dependencies: [Dependency] = []
+  private(set) var dependencies: [ServiceDependency] = []
   private(set) var findings: [ComposeFinding] = []
 
   private static let ownModes = ["", "bridge", "default", "none", "private", "shareable"]
 
   init(of service: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     let services = document["services"]?.members ?? []
-    func target(of field: ComposeField?) -> ComposeField? {
-      field?.json.string.flatMap { mode in services.first { Self.refers(mode, to: $0) } }
+    func referencedService(of field: ComposeField?) -> ComposeField? {
+      field?.json.string.flatMap { mode in services.first { Self.isReference(mode, to: $0) } }
     }
     for kind in Kind.allCases {
       let modes = services.compactMap { $0[kind.key]?.json.string }
-      isJoined = isJoined || modes.contains { Self.refers($0, to: service) }
+      isJoined = isJoined || modes.contains { Self.isReference($0, to: service) }
       guard let field = service[kind.key], !Self.ownModes.contains(try field.text()) else {
         continue
       }
       // `Project` reports a cycle.
-      let chain = Array(sequence(first: service) { target(of: $0[kind.key]) }.prefix(32))
+      let chain = Array(sequence(first: service) { referencedService(of: $0[kind.key]) }.prefix(32))
       if chain.count > 1 {
-        dependencies.append(Dependency(service: chain[1].name, field: field, restarts: true))
+        dependencies.append(ServiceDependency(service: chain[1].name, field: field, restarts: true))
       }
       if chain.last?[kind.key]?.json == "host" {
         ofHost.insert(kind)
@@ -38,19 +38,19 @@ struct SharedNamespaces {
         owners[kind] = chain.last?.name
       } else {
         findings.append(
-          field.unsupported("\(try field.text()) is not a service or container of this project"))
+          field.unsupportedError("\(try field.text()) is not a service or container of this project"))
       }
     }
   }
 
-  private static func refers(_ mode: String, to service: ComposeField) -> Bool {
+  private static func isReference(_ mode: String, to service: ComposeField) -> Bool {
     mode == "service:\(service.name)"
       || mode == "container:\(service["container_name"]?.json.string ?? service.name)"
   }
 
   func annotations(of service: String) -> [String: String] {
     var annotations = isJoined ? [ContainerControl.sharedNameAnnotation: service] : [:]
-    for (kind, owner) in owners { annotations[kind.annotation] = ObjectName.label(owner) }
+    for (kind, owner) in owners { annotations[kind.annotation] = KubernetesNames.dnsLabel(owner) }
     return annotations
   }
 }

@@ -25,11 +25,11 @@ struct StaticAddresses {
         let isOwn = member.name == service.name
         for field in Self.keys.compactMap({ attachment[$0] }) where field.json != "" {
           do throws(ComposeFinding) {
-            let (address, subnet) = try Self.read(field, on: document["networks"]?[network])
+            let (address, subnet) = try Self.parseAddress(field, on: document["networks"]?[network])
             subnets[subnet] = isOwn ? address : subnets[subnet] ?? subnet.first
             if isOwn { own.append((field, address)) }
             reserved.append("\(address)")
-            hosts += try Self.names(of: member, attachment).map { ($0, "\(address)") }
+            hosts += try Self.hostAliasNames(of: member, attachment).map { ($0, "\(address)") }
           } catch {
             if isOwn { findings.append(error) }
           }
@@ -47,17 +47,17 @@ struct StaticAddresses {
     ]
   }
 
-  private static func read(_ field: ComposeField, on network: ComposeField?) throws(ComposeFinding)
+  private static func parseAddress(_ field: ComposeField, on network: ComposeField?) throws(ComposeFinding)
     -> (IPAddress, IPRange)
   {
     guard try network?["external"]?.boolean() != true,
       ["bridge", "overlay"].contains(try network?["driver"]?.text() ?? "bridge")
     else {
-      throw field.unsupported(
+      throw field.unsupportedError(
         "a static address needs a bridge network of this project; "
           + "to serve other hosts, publish `ports` or use `network_mode: host`")
     }
-    guard let address = IPAddress(try field.text()) else { throw field.expected("an IP address") }
+    guard let address = IPAddress(try field.text()) else { throw field.unexpectedValueError("an IP address") }
     let subnets = (network?["ipam"]?["config"]?.json.array ?? []).compactMap {
       $0["subnet"]?.string.flatMap { IPRange($0) }
     }
@@ -68,16 +68,16 @@ struct StaticAddresses {
   }
 
   /// Returns the names that are valid in `hostAliases`.
-  private static func names(of service: ComposeField, _ attachment: ComposeField)
+  private static func hostAliasNames(of service: ComposeField, _ attachment: ComposeField)
     throws(ComposeFinding) -> [String]
   {
     var names = [service.name]
     for field in [service["container_name"], attachment["aliases"]] {
-      names += try field?.texts() ?? []
+      names += try field?.stringList() ?? []
     }
     return names.map { $0.lowercased() }.distinct(by: \.self).filter { name in
       name.split(byte: ".", omittingEmptySubsequences: false).allSatisfy {
-        ObjectName.label(String($0)) == $0
+        KubernetesNames.dnsLabel(String($0)) == $0
       }
     }
   }

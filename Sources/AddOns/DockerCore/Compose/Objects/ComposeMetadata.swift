@@ -47,14 +47,14 @@ public enum ComposeMetadata {
   static let files = "compose.keelson.dev/files"
 
   /// The label of the members of a network that several projects can use.
-  static func sharedNetwork(_ name: String) -> String {
-    let label = ObjectName.label(name)
+  static func sharedNetworkLabel(_ name: String) -> String {
+    let label = KubernetesNames.dnsLabel(name)
     // Docker distinguishes `a_b` from `a-b`.
-    let key = ObjectName.isAnnotationKey(name) && !name.contains("/") ? name : label
+    let key = KubernetesNames.isAnnotationKey(name) && !name.contains("/") ? name : label
     return "shared-network.compose.keelson.dev/" + key
   }
 
-  static func network(_ name: String) -> String {
-    "network.compose.keelson.dev/\(ObjectName.label(name))"
+  static func networkLabel(_ name: String) -> String {
+    "network.compose.keelson.dev/\(KubernetesNames.dnsLabel(name))"
   }
 }

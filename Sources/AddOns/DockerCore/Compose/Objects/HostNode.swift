@@ -12,7 +12,7 @@ public struct HostNode: Hashable, Sendable {
   public init(_ node: JSONValue) {
     let node = CoreV1.Node(value: node)
     name = node.metadata.name
-    let version = node.status.nodeInfo.kubeletVersion.cut(at: "-").tail ?? ""
+    let version = node.status.nodeInfo.kubeletVersion.splitOnce(at: "-").tail ?? ""
     let numbers = version.split(byte: ".").compactMap { Int($0) }
     supportsContainerOptions = !numbers.lexicographicallyPrecedes([0, 1, 13])
     address = node.status.addresses.first { $0.type == "InternalIP" }?.address

@@ -3,7 +3,7 @@ import KubeClientCore
 
 // Absent values are written as null, and `omittingEmpty` omits them.
 extension JSONValue {
-  public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
+  public static func trueOrNull(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
   public static func quantity(bytes: Int) -> JSONValue {
     .string(bytes.isMultiple(of: 1 << 20) ? "\(bytes >> 20)Mi" : "\(bytes)")
@@ -14,7 +14,7 @@ extension JSONValue {
     return .object(JSONObject(members))
   }
 
-  public static func namedValues(_ entries: [String: String]) -> JSONValue {
+  public static func nameValueList(_ entries: [String: String]) -> JSONValue {
     .array(entries.sorted(by: <).map { ["name": .string($0), "value": .string($1)] })
   }
 

@@ -1,26 +1,26 @@
 import Base
 
 /// Converts names in a Compose file to valid Kubernetes names.
-public enum ObjectName {
+public enum KubernetesNames {
   /// Returns a DNS label (RFC 1035): `My_db` becomes `my-db`.
-  public static func label(_ name: String) -> String {
+  public static func dnsLabel(_ name: String) -> String {
     var label = String(name.lowercased().map { isAlphanumeric($0) ? $0 : "-" }.drop { $0 == "-" })
     while label.last == "-" { label.removeLast() }
-    if label.first?.isLetter != true { label = "x-" + (label.isEmpty ? digest(name) : label) }
-    return label.count <= 63 ? label : "\(label.prefix(54))-\(digest(name))"
+    if label.first?.isLetter != true { label = "x-" + (label.isEmpty ? shortChecksum(name) : label) }
+    return label.count <= 63 ? label : "\(label.prefix(54))-\(shortChecksum(name))"
   }
 
   /// Returns the Service for which the cluster's name server resolves a host name, if one can
   /// exist.
-  static func service(forHost name: String) -> String? {
+  static func serviceName(forHost name: String) -> String? {
     let plain = name.lowercased().replacing(bytes: "_", with: "-")
-    if label(name) == plain { return plain }
+    if dnsLabel(name) == plain { return plain }
     let encoded = "x-" + plain.replacing(bytes: ".", with: "--")
-    return label(encoded) == encoded && plain.first != "-" ? encoded : nil
+    return dnsLabel(encoded) == encoded && plain.first != "-" ? encoded : nil
   }
 
   /// Returns a checksum of up to eight hexadecimal digits.
-  public static func digest(_ text: String) -> String {
+  public static func shortChecksum(_ text: String) -> String {
     String(CRC32C.checksum(Bytes(text)), radix: 16)
   }
 

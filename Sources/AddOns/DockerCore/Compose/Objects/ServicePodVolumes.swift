@@ -14,45 +14,45 @@ struct ServicePodVolumes {
     for mount in service.mounts {
       var (key, subpath) = ("subPath", mount.subpath)
       let suffix = subpath.map { "/" + $0 } ?? ""
-      if service.isIndexed(mount) {
-        (key, subpath) = ("subPathExpr", "$(\(Self.indexVariable))" + Translation.literal(suffix))
+      if service.isMountedPerReplica(mount) {
+        (key, subpath) = ("subPathExpr", "$(\(Self.indexVariable))" + ProjectTranslation.escapingVariables(suffix))
       } else if mount.volume?.hasReplicaDirectories == true {
         subpath = "0" + suffix
       }
       let device = mount.deviceAccess.map {
-        "\(ContainerControl.deviceVolumePrefix)\($0)-\(ObjectName.digest(mount.target))"
+        "\(ContainerControl.deviceVolumePrefix)\($0)-\(KubernetesNames.shortChecksum(mount.target))"
       }
-      add(
-        Self.source(mount.source),
-        named: device ?? mount.volume?.claimName ?? Self.name(for: mount.target),
+      addVolume(
+        Self.volumeSource(mount.source),
+        named: device ?? mount.volume?.claimName ?? Self.volumeName(for: mount.target),
         mount: [
-          "mountPath": .string(mount.target), "readOnly": .flag(mount.isReadOnly),
-          key: .text(subpath), "mountPropagation": .text(mount.propagation),
+          "mountPath": .string(mount.target), "readOnly": .trueOrNull(mount.isReadOnly),
+          key: .optionalString(subpath), "mountPropagation": .optionalString(mount.propagation),
         ])
     }
     for file in service.files {
       let (kind, key) = file.object.isSecret ? ("secret", "secretName") : ("configMap", "name")
-      add(
+      addVolume(
         [kind: [key: .string(file.object.name), "defaultMode": .integer(file.mode)]],
-        named: Self.name(for: file.target),
+        named: Self.volumeName(for: file.target),
         mount: [
-          "mountPath": .string(file.target), "readOnly": true, "subPath": .string(FileObject.key),
+          "mountPath": .string(file.target), "readOnly": true, "subPath": .string(FileObjectReference.key),
         ])
     }
   }
 
-  private mutating func add(_ source: JSONValue, named name: String, mount: JSONValue) {
+  private mutating func addVolume(_ source: JSONValue, named name: String, mount: JSONValue) {
     let named: JSONValue = ["name": .string(name)]
     let volume = JSONMergePatch.apply(source, to: named)
     if !volumes.contains(volume) { volumes.append(volume) }
     mounts.append(JSONMergePatch.apply(mount, to: named))
   }
 
-  private static func name(for target: String) -> String {
-    ObjectName.label("\(target.split(byte: "/").last ?? "root")-\(ObjectName.digest(target))")
+  private static func volumeName(for target: String) -> String {
+    KubernetesNames.dnsLabel("\(target.split(byte: "/").last ?? "root")-\(KubernetesNames.shortChecksum(target))")
   }
 
-  private static func source(_ source: Mount.Source) -> JSONValue {
+  private static func volumeSource(_ source: Mount.Source) -> JSONValue {
     switch source {
     case .volume(let volume): ["persistentVolumeClaim": ["claimName": .string(volume.claimName)]]
     case .host(let path, _): ["hostPath": ["path": .string(path)]]

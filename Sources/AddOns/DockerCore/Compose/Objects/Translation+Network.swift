@@ -3,43 +3,43 @@ public import JSON
 import KubeClientCore
 import Objects
 
-extension Translation {
+extension ProjectTranslation {
   /// Returns a Service for the service's name and for each alias. They are headless, so that a name
   /// resolves to the pods themselves and every port is reachable, as in Docker.
-  public func nameServices(of service: Service) -> [JSONValue] {
+  public func hostNameServices(of service: Service) -> [JSONValue] {
     let aliases = project.hostNames(of: service).filter {
       project.owner(ofHostName: $0)?.name == service.name
     }
     var selector = labels(of: service)
     if let owner = service.namespaces.owners[.network] {
-      selector[ComposeMetadata.service] = ObjectName.label(owner)
+      selector[ComposeMetadata.service] = KubernetesNames.dnsLabel(owner)
     }
     let spec: JSONValue = [
       "clusterIP": "None", "publishNotReadyAddresses": true,
       "selector": .dictionary(selector),
     ]
-    return ([service.objectName] + aliases.compactMap(ObjectName.service)).distinct(by: \.self).map
+    return ([service.objectName] + aliases.compactMap(KubernetesNames.serviceName)).distinct(by: \.self).map
     {
-      object("v1", "Service", named: $0, labels: labels(of: service), ["spec": spec])
+      makeObject("v1", "Service", named: $0, labels: labels(of: service), ["spec": spec])
     }
   }
 
   /// Returns the Services for Docker's container names, `PROJECT-SERVICE-1` and so on.
-  func containerServices(of service: Service, except usedNames: Set<String>) -> [JSONValue] {
+  func containerNameServices(of service: Service, except usedNames: Set<String>) -> [JSONValue] {
     guard service.original == nil, service.field["container_name"] == nil else { return [] }
-    let general = nameServices(of: service)[0]
+    let general = hostNameServices(of: service)[0]
     return (0..<min(service.replicas, 32)).compactMap { index -> JSONValue? in
       let host = "\(project.name)-\(service.name)-\(index + 1)"
-      guard let name = ObjectName.service(forHost: host), !usedNames.contains(name) else {
+      guard let name = KubernetesNames.serviceName(forHost: host), !usedNames.contains(name) else {
         return .none
       }
-      let selector: JSONValue = indexLabel(of: service).map { [$0: .text(index)] } ?? [:]
+      let selector: JSONValue = indexLabel(of: service).map { [$0: .optionalString(index)] } ?? [:]
       return general.merging(["metadata": ["name": .string(name)], "spec": ["selector": selector]])
     }
   }
 
   /// Returns a Service with a node port for each port that specifies no host port.
-  func portService(of service: Service) -> JSONValue? {
+  func nodePortService(of service: Service) -> JSONValue? {
     let ports = service.ports.filter { $0.published == nil }.map { port -> JSONValue in
       [
         "name": .string("\(port.transport.lowercased())-\(port.target)"),
@@ -50,36 +50,36 @@ extension Translation {
     let spec: JSONValue = [
       "type": "NodePort", "selector": .dictionary(labels(of: service)), "ports": .array(ports),
     ]
-    return object(
-      "v1", "Service", named: ObjectName.label("\(service.name)-published"),
+    return makeObject(
+      "v1", "Service", named: KubernetesNames.dnsLabel("\(service.name)-published"),
       labels: labels(of: service), ["spec": spec])
   }
 
   /// Returns the peers that select the members of a network.
-  private func peers(in network: Service.Network) -> [JSONValue] {
-    func members(_ label: String, in namespaces: JSONValue = .null) -> JSONValue {
+  private func networkPolicyPeers(in network: Service.Network) -> [JSONValue] {
+    func networkPolicyPeer(_ label: String, in namespaces: JSONValue = .null) -> JSONValue {
       var peer = JSONObject([.init(name: "podSelector", value: ["matchLabels": [label: ""]])])
       if !namespaces.isNull { peer["namespaceSelector"] = namespaces }
       return .object(peer)
     }
-    let own = members(ComposeMetadata.network(network.name))
+    let own = networkPolicyPeer(ComposeMetadata.networkLabel(network.name))
     guard network.isExternal, let name = network.sharedName else { return [own] }
     // A network without a name of its own is called PROJECT_NETWORK.
     let words = name.split(byte: "_")
     let ofProjects = words.indices.dropFirst().map { index in
-      let project = ObjectName.label(words[..<index].joined(separator: "_"))
-      return members(
-        ComposeMetadata.network(words[index...].joined(separator: "_")),
+      let project = KubernetesNames.dnsLabel(words[..<index].joined(separator: "_"))
+      return networkPolicyPeer(
+        ComposeMetadata.networkLabel(words[index...].joined(separator: "_")),
         in: ["matchLabels": ["kubernetes.io/metadata.name": .string(project)]])
     }
-    return [own, members(ComposeMetadata.sharedNetwork(name), in: [:])] + ofProjects
+    return [own, networkPolicyPeer(ComposeMetadata.sharedNetworkLabel(name), in: [:])] + ofProjects
   }
 
   /// Returns the policy that allows traffic only from pods on the service's networks, and from
   /// anywhere to its published ports. Policies do not apply to the pod's own host, so a loopback
   /// port needs no rule.
-  public func policy(of service: Service) -> JSONValue {
-    let peers = service.networks.flatMap(peers)
+  public func networkPolicy(of service: Service) -> JSONValue {
+    let peers = service.networks.flatMap(networkPolicyPeers)
     let published = service.ports.filter { !$0.isOnLoopback }.map { port -> JSONValue in
       ["port": .integer(port.target), "protocol": .string(port.transport)]
     }
@@ -93,10 +93,10 @@ extension Translation {
     let egress: JSONValue = [["to": .array(peers + [nameServer])]]
     let spec = JSONValue.omittingEmpty([
       "podSelector": ["matchLabels": .dictionary(labels(of: service))],
-      "policyTypes": .texts(isIsolated ? ["Ingress", "Egress"] : ["Ingress"]),
+      "policyTypes": .stringArray(isIsolated ? ["Ingress", "Egress"] : ["Ingress"]),
       "ingress": .array(ingress), "egress": isIsolated && !peers.isEmpty ? egress : .null,
     ])
-    return object(
+    return makeObject(
       "networking.k8s.io/v1", "NetworkPolicy", named: service.objectName,
       labels: labels(of: service), ["spec": spec])
   }

@@ -3,19 +3,19 @@ public import JSON
 import KubeClientCore
 import Objects
 
-extension Translation {
+extension ProjectTranslation {
   public func podTemplate(of service: Service) -> JSONValue {
     var labels = labels(of: service)
     for network in service.networks {
-      labels[ComposeMetadata.network(network.name)] = ""
-      if let name = network.sharedName { labels[ComposeMetadata.sharedNetwork(name)] = "" }
+      labels[ComposeMetadata.networkLabel(network.name)] = ""
+      if let name = network.sharedName { labels[ComposeMetadata.sharedNetworkLabel(name)] = "" }
     }
     var annotations = service.labels.merging(service.settings.annotations) { $1 }
     annotations.merge(service.namespaces.annotations(of: service.objectName)) { $1 }
     annotations.merge(service.addresses?.annotations ?? [:]) { $1 }
     let contents = service.files.compactMap { files[$0.object].map(Base64.encode) }
     if !contents.isEmpty {
-      annotations[ComposeMetadata.files] = ObjectName.digest(contents.joined(separator: " "))
+      annotations[ComposeMetadata.files] = KubernetesNames.shortChecksum(contents.joined(separator: " "))
     }
     let storage = ServicePodVolumes(service)
     let spec: JSONValue = [
@@ -35,7 +35,7 @@ extension Translation {
     ]
   }
 
-  var nodeSelector: JSONValue { .omittingEmpty(["kubernetes.io/hostname": .text(node?.name)]) }
+  var nodeSelector: JSONValue { .omittingEmpty(["kubernetes.io/hostname": .optionalString(node?.name)]) }
 
   public func image(of service: Service) -> String {
     service.image ?? "\(project.name)-\(service.objectName)"
@@ -49,10 +49,10 @@ extension Translation {
     }
     let fields: JSONValue = [
       "name": .string(service.objectName), "image": .string(image(of: service)),
-      "command": .texts(command.map(Self.literal)), "args": .texts(arguments.map(Self.literal)),
+      "command": .stringArray(command.map(Self.escapingVariables)), "args": .stringArray(arguments.map(Self.escapingVariables)),
       "env": environment(of: service),
       "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
-      "readinessProbe": service.healthCheck.map(probe) ?? .null,
+      "readinessProbe": service.healthCheck.map(readinessProbe) ?? .null,
     ]
     return .omittingEmpty(fields, and: service.settings.container.json)
   }
@@ -67,14 +67,14 @@ extension Translation {
 
   /// Returns the workload with the settings that `exec`, `run` and `stop` need. They are not
   /// part of its version, so that they do not replace the containers of an earlier release.
-  public func controllableWorkload(of service: Service, filesName: String) -> JSONValue {
+  public func workloadWithControlSettings(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
     var variables = [ContainerControl.anyUserVariable: "1"]
     if service.awaitsAttach { variables[ContainerControl.awaitAttachVariable] = "1" }
     let changed = container.merging([
-      "env": .array(container.at("env").elements + JSONValue.namedValues(variables).elements),
-      "stdinOnce": .flag(service.awaitsAttach),
+      "env": .array(container.at("env").elements + JSONValue.nameValueList(variables).elements),
+      "stdinOnce": .trueOrNull(service.awaitsAttach),
     ])
     var template: JSONValue = ["spec": ["containers": [changed]]]
     if node?.supportsContainerOptions == true {
@@ -90,7 +90,7 @@ extension Translation {
   }
 
   private func environment(of service: Service) -> JSONValue {
-    let variables = JSONValue.namedValues(service.environment.mapValues(Self.literal))
+    let variables = JSONValue.nameValueList(service.environment.mapValues(Self.escapingVariables))
     guard service.isIndexed, let label = indexLabel(of: service) else { return variables }
     let index: JSONValue = [
       "name": .string(ServicePodVolumes.indexVariable),
@@ -100,7 +100,7 @@ extension Translation {
   }
 
   /// Escapes a string so that Kubernetes does not expand `$(NAME)` or reduce `$$` to `$`.
-  static func literal(_ text: String) -> String {
+  static func escapingVariables(_ text: String) -> String {
     text.contains(bytes: "$(") || text.contains(bytes: "$$")
       ? text.replacing(bytes: "$", with: "$$") : text
   }
@@ -113,7 +113,7 @@ extension Translation {
       JSONValue.omittingEmpty([
         "containerPort": .integer(port.target), "protocol": .string(port.transport),
         "hostPort": port.published.map(JSONValue.integer) ?? .null,
-        "hostIP": .text(port.hostAddress),
+        "hostIP": .optionalString(port.hostAddress),
       ])
     }
     return .array(ports)
@@ -121,9 +121,9 @@ extension Translation {
 
   /// Returns a readiness probe. It is not a liveness probe, because Docker does not restart
   /// unhealthy containers.
-  private func probe(_ check: ComposeHealthCheck) -> JSONValue {
+  private func readinessProbe(_ check: ComposeHealthCheck) -> JSONValue {
     [
-      "exec": ["command": .texts(check.command)], "periodSeconds": .integer(check.intervalSeconds),
+      "exec": ["command": .stringArray(check.command)], "periodSeconds": .integer(check.intervalSeconds),
       "timeoutSeconds": .integer(check.timeoutSeconds), "failureThreshold": .integer(check.retries),
     ]
   }
@@ -135,6 +135,6 @@ extension Translation {
       if let address { names[address, default: []].append(host.name) }
     }
     let sorted = names.sorted { $0.key < $1.key }
-    return .array(sorted.map { ["ip": .string($0), "hostnames": .texts($1)] })
+    return .array(sorted.map { ["ip": .string($0), "hostnames": .stringArray($1)] })
   }
 }

@@ -3,7 +3,7 @@ public import JSON
 import KubeClientCore
 import Objects
 
-extension Translation {
+extension ProjectTranslation {
   var volumes: [ComposeVolume] {
     project.services.flatMap(\.mounts).compactMap(\.volume).distinct(by: \.claimName)
   }
@@ -22,7 +22,7 @@ extension Translation {
           "resources": ["requests": ["storage": .string(volumeSize)]],
         ],
       ]
-      return object("v1", "PersistentVolumeClaim", named: volume.claimName, labels: labels, fields)
+      return makeObject("v1", "PersistentVolumeClaim", named: volume.claimName, labels: labels, fields)
     }
   }
 
@@ -31,9 +31,9 @@ extension Translation {
     files.sorted { ($0.key.kind, $0.key.name) < ($1.key.kind, $1.key.name) }.map { file, bytes in
       let text = file.isSecret ? nil : bytes.utf8
       let section = file.isSecret || text != nil ? "data" : "binaryData"
-      return object(
+      return makeObject(
         "v1", file.kind, named: file.name, labels: projectLabels,
-        [section: [FileObject.key: .string(text ?? Base64.encode(bytes))]])
+        [section: [FileObjectReference.key: .string(text ?? Base64.encode(bytes))]])
     }
   }
 
@@ -42,7 +42,7 @@ extension Translation {
   ///
   /// It is a separate pod, because an init container would prevent an image without a shell from
   /// ever starting.
-  public func seedPod(of service: Service, for mounts: [Mount]) -> JSONValue {
+  public func volumeInitializationPod(of service: Service, for mounts: [Mount]) -> JSONValue {
     let script = """
       while [ $# -gt 0 ]; do
         if [ -d "$1" ] && [ -z "`ls -A "$2"`" ]; then cp -a "$1/." "$2" || exit; fi
@@ -56,9 +56,9 @@ extension Translation {
     for mount in mounts {
       guard var volume = mount.volume else { continue }
       let root = "/.seed/\(seeder.mounts.count)"
-      let replicas = service.isIndexed(mount) ? mount.seededReplicas..<service.replicas : 0..<1
+      let replicas = service.isMountedPerReplica(mount) ? mount.seededReplicas..<service.replicas : 0..<1
       let directories = volume.hasReplicaDirectories ? replicas.map { "\(root)/\($0)" } : [root]
-      pairs += directories.flatMap { [Self.literal(mount.target), $0] }
+      pairs += directories.flatMap { [Self.escapingVariables(mount.target), $0] }
       // This pod mounts the entire claim.
       volume.hasReplicaDirectories = false
       seeder.mounts.append(Mount(source: .volume(volume), target: root))
@@ -66,14 +66,14 @@ extension Translation {
     let storage = ServicePodVolumes(seeder)
     let container: JSONValue = [
       "name": "seed", "image": .string(image(of: service)), "imagePullPolicy": "IfNotPresent",
-      "command": .texts(["sh", "-c", script, "seed"] + pairs),
+      "command": .stringArray(["sh", "-c", script, "seed"] + pairs),
       "securityContext": ["runAsUser": 0], "volumeMounts": .array(storage.mounts),
     ]
     let spec: JSONValue = [
       "containers": [container], "volumes": .array(storage.volumes), "restartPolicy": "Never",
       "nodeSelector": nodeSelector, "automountServiceAccountToken": false, "affinity": seedAffinity,
     ]
-    return object(
+    return makeObject(
       "v1", "Pod", named: "\(service.objectName)-seed", labels: projectLabels, ["spec": spec])
   }
 }

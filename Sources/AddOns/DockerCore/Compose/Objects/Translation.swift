@@ -3,10 +3,10 @@ public import JSON
 import KubeClientCore
 
 /// Translates a project into Kubernetes objects.
-public struct Translation: Sendable {
+public struct ProjectTranslation: Sendable {
   public var project: Project
   public var namespace: String
-  public var files: [FileObject: Bytes] = [:]
+  public var files: [FileObjectReference: Bytes] = [:]
   /// The node for all pods. It has the files of bind mounts and publishes the ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
@@ -30,17 +30,17 @@ public struct Translation: Sendable {
     var labels = projectLabels
     if project.services.contains(where: \.needsSharing) { labels[ComposeMetadata.sharing] = "true" }
     return ObjectAddress("v1", "Namespace", name: namespace)
-      .object(["metadata": ["labels": .dictionary(labels)]])
+      .makeObject(["metadata": ["labels": .dictionary(labels)]])
   }
 
   /// The objects that must exist before the first pod starts.
   public var supportingObjects: [JSONValue] {
     let network = project.services.flatMap {
-      nameServices(of: $0) + [portService(of: $0)].compactMap(\.self) + [policy(of: $0)]
+      hostNameServices(of: $0) + [nodePortService(of: $0)].compactMap(\.self) + [networkPolicy(of: $0)]
     }
     let usedNames = Set(network.map(\.name))
     return fileObjects + network
-      + project.services.flatMap { containerServices(of: $0, except: usedNames) }
+      + project.services.flatMap { containerNameServices(of: $0, except: usedNames) }
   }
 
   /// Returns the labels that select the service's pods.
@@ -51,12 +51,12 @@ public struct Translation: Sendable {
   public func workload(of service: Service) -> JSONValue {
     let isJob = project.isJob(service)
     let template = podTemplate(of: service)
-    let spec = isJob ? jobSpec(of: service, template) : serverSpec(of: service, template)
+    let spec = isJob ? jobSpec(of: service, template) : longRunningWorkloadSpec(of: service, template)
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
-    let version = ObjectName.digest((isJob ? spec : template).text())
+    let version = KubernetesNames.shortChecksum((isJob ? spec : template).text())
     let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
-    let workload = object(
+    let workload = makeObject(
       isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
@@ -69,7 +69,7 @@ public struct Translation: Sendable {
     var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
     { $1 }
     let conditions = service.dependencies.filter(\.isRequired).map {
-      (ObjectName.label($0.service), $0.condition.rawValue)
+      (KubernetesNames.dnsLabel($0.service), $0.condition.rawValue)
     }
     annotations[ComposeMetadata.dependencies] = JSONValue.dictionary(
       Dictionary(conditions) { first, _ in first }
@@ -78,13 +78,13 @@ public struct Translation: Sendable {
       String($0.deadlineSeconds)
     }
     annotations[ComposeMetadata.restarts] = service.restart == .always ? "true" : nil
-    let causes = service.dependencies.filter(\.restarts).map { ObjectName.label($0.service) }
+    let causes = service.dependencies.filter(\.restarts).map { KubernetesNames.dnsLabel($0.service) }
     if !causes.isEmpty { annotations[ComposeMetadata.restartsWith] = causes.joined(separator: " ") }
     annotations[ComposeMetadata.oneOff] = service.original
     return annotations
   }
 
-  private func serverSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+  private func longRunningWorkloadSpec(of service: Service, _ template: JSONValue) -> JSONValue {
     let spec: JSONValue = [
       "replicas": .integer(service.replicas),
       "selector": ["matchLabels": .dictionary(labels(of: service))],
@@ -123,12 +123,12 @@ public struct Translation: Sendable {
     [ComposeMetadata.projectName: project.givenName, ComposeMetadata.name: name]
   }
 
-  func object(
+  func makeObject(
     _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],
     _ fields: JSONValue
   ) -> JSONValue {
     let address = ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
-    let head = address.object(["metadata": ["labels": .dictionary(labels)]])
+    let head = address.makeObject(["metadata": ["labels": .dictionary(labels)]])
     return JSONMergePatch.apply(fields, to: head)
   }
 }

@@ -5,7 +5,7 @@ public import KubeClientCore
 public struct BuiltImages: Sendable {
   private var references: JSONObject
 
-  public static func address(in project: String) -> ObjectAddress {
+  public static func configMapAddress(in project: String) -> ObjectAddress {
     ObjectAddress("v1", "ConfigMap", namespace: project, name: "compose.images")
   }
 
@@ -14,13 +14,13 @@ public struct BuiltImages: Sendable {
   }
 
   /// The image of a build. A build is identified by its settings, not by the files of its context.
-  public subscript(build: Build) -> String? {
-    get { references[Self.key(build)]?.string }
-    set { references[Self.key(build)] = newValue.map(JSONValue.string) }
+  public subscript(build: ComposeBuildSettings) -> String? {
+    get { references[Self.cacheKey(build)]?.string }
+    set { references[Self.cacheKey(build)] = newValue.map(JSONValue.string) }
   }
 
-  public func object(in project: String) -> JSONValue {
-    Self.address(in: project).object([
+  public func configMap(in project: String) -> JSONValue {
+    Self.configMapAddress(in: project).makeObject([
       "metadata": ["labels": [ComposeMetadata.project: .string(project)]],
       "data": .object(references),
     ])
@@ -39,12 +39,12 @@ public struct BuiltImages: Sendable {
     }
   }
 
-  private static func key(_ build: Build) -> String {
+  private static func cacheKey(_ build: ComposeBuildSettings) -> String {
     let settings: JSONValue = [
       .string(build.context), .string(build.inlineDockerfile ?? build.dockerfile),
       .dictionary(build.arguments),
-      .text(build.target),
+      .optionalString(build.target),
     ]
-    return ObjectName.digest(settings.text())
+    return KubernetesNames.shortChecksum(settings.text())
   }
 }

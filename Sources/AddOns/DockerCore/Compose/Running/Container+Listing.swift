@@ -15,7 +15,7 @@ extension Container {
   }
 
   /// Returns the published ports. The project's Services have the node ports.
-  public func ports(_ services: [JSONValue]) -> [PublishedPort] {
+  public func publishedPorts(_ services: [JSONValue]) -> [PublishedPort] {
     guard !isFinished else { return [] }
     let fixed = spec.ports.filter { $0.hostPort != 0 }.map {
       PublishedPort(
@@ -41,25 +41,25 @@ extension Container {
     }
   }
 
-  private func health(in workload: ServiceWorkload, at now: WallTime) -> String {
+  private func healthStatus(in workload: ServiceWorkload, at now: WallTime) -> String {
     guard isRunning, spec.readinessProbe != nil else { return "" }
     if state == .running(isReady: true) { return "healthy" }
     let age = Duration.milliseconds(now.milliseconds - (startTime ?? now).milliseconds)
-    return age < Goal(.healthy, of: workload).failureLimit?.time ?? .zero ? "starting" : "unhealthy"
+    return age < ServiceWaitTarget(.healthy, of: workload).failureLimit?.time ?? .zero ? "starting" : "unhealthy"
   }
 
-  private var image: String { spec.image.cut(at: "@").head }
+  private var image: String { spec.image.splitOnce(at: "@").head }
 
-  public static let listColumns: Listing.Columns = [
+  public static let listColumns: DockerTable.Columns = [
     "Name": "NAME", "Service": "SERVICE", "Image": "IMAGE", "Status": "STATUS",
     "Restarts": "RESTARTS", "Ports": "PORTS",
   ]
 
   /// Returns the fields of `compose ps`, with the names that Docker Compose uses.
-  public func listFields(of workload: ServiceWorkload, services: [JSONValue], at now: WallTime)
+  public func composePSFields(of workload: ServiceWorkload, services: [JSONValue], at now: WallTime)
     -> JSONValue
   {
-    let ports = ports(services)
+    let ports = publishedPorts(services)
     let publishers: [JSONValue] = ports.map {
       [
         "URL": .string($0.address), "TargetPort": .integer($0.target),
@@ -69,17 +69,17 @@ extension Container {
     return [
       "ID": .string(pod), "Name": .string(pod), "Names": .string(pod),
       "Service": .string(workload.name),
-      "Project": .text(
+      "Project": .optionalString(
         workload.object.annotation(ComposeMetadata.projectName) ?? workload.address.namespace),
       "Image": .string(image), "State": .string(stateName), "Status": .string(statusText),
-      "Health": .string(health(in: workload, at: now)),
+      "Health": .string(healthStatus(in: workload, at: now)),
       "ExitCode": .integer(exitCode ?? 0), "Restarts": .integer(restarts),
       "Publishers": .array(publishers),
       "Ports": .string(ports.map(\.description).joined(separator: ", ")),
     ]
   }
 
-  public static let imageColumns: Listing.Columns = [
+  public static let imageColumns: DockerTable.Columns = [
     "ContainerName": "CONTAINER", "Repository": "REPOSITORY", "Tag": "TAG", "ID": "DIGEST",
   ]
 
@@ -87,13 +87,13 @@ extension Container {
   public var imageFields: JSONValue {
     let parts = image.withImageTag.split(atLast: ":")
     return [
-      "ContainerName": .string(pod), "Repository": .text(parts?.before), "Tag": .text(parts?.after),
-      "ID": .string(imageID.cut(at: "@").tail ?? imageID),
+      "ContainerName": .string(pod), "Repository": .optionalString(parts?.before), "Tag": .optionalString(parts?.after),
+      "ID": .string(imageID.splitOnce(at: "@").tail ?? imageID),
     ]
   }
 }
 
-extension Listing {
+extension DockerTable {
   public init(_ columns: Columns, objects: [JSONValue]) {
     let rows = objects.map {
       ($0.object?.members ?? []).map { ($0.name, $0.value.string ?? $0.value.text()) }

@@ -47,7 +47,7 @@ public struct Container: Hashable, Sendable {
     isTerminating = object.isBeingDeleted
     isFinished = ["Succeeded", "Failed"].contains(status.phase)
     restarts = Int(own.restartCount)
-    state = Self.state(of: own, in: status)
+    state = Self.parseState(of: own, in: status)
     isSuspended = object.annotation(ContainerControl.stopAnnotation) != nil
     deletionCost = object.annotation(ComposeMetadata.deletionCost).flatMap { Int($0) }
     isBackingOff = own.state.waiting?.reason == "CrashLoopBackOff"
@@ -57,26 +57,26 @@ public struct Container: Hashable, Sendable {
 
   var spec: CoreV1.Container { CoreV1.Container(specJSON) }
 
-  private static func state(of container: CoreV1.ContainerStatus, in pod: CoreV1.PodStatus) -> State
+  private static func parseState(of container: CoreV1.ContainerStatus, in pod: CoreV1.PodStatus) -> State
   {
     if container.state.running != nil { return .running(isReady: container.ready) }
     if let end = container.state.terminated ?? container.lastState.terminated {
-      if end.reason == "StartError" { return .stuck(reason: explanation(end.message, end.reason)) }
+      if end.reason == "StartError" { return .stuck(reason: messageOrReason(end.message, end.reason)) }
       return .exited(code: Int(end.exitCode))
     }
-    if pod.phase == "Failed" { return .stuck(reason: explanation(pod.message, pod.reason)) }
+    if pod.phase == "Failed" { return .stuck(reason: messageOrReason(pod.message, pod.reason)) }
     let unscheduled = pod.conditions.first { $0.reason == "Unschedulable" } ?? .empty
     let (message, cause) =
       container.state.waiting.map { ($0.message, $0.reason) } ?? (
         unscheduled.message, unscheduled.reason
       )
-    let reason = explanation(message, cause)
+    let reason = messageOrReason(message, cause)
     let isPermanent =
       permanentReasons.contains(cause) || reason.contains(bytes: ContainerControl.privateSubnetConflict)
     return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 
-  private static func explanation(_ message: String, _ reason: String) -> String {
+  private static func messageOrReason(_ message: String, _ reason: String) -> String {
     message.nonEmpty ?? reason.nonEmpty ?? "Pending"
   }
 

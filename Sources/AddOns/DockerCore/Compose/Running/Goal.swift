@@ -3,10 +3,10 @@ import KubeClientCore
 import Objects
 
 /// A state of a service that a command waits for.
-public struct Goal: Sendable {
+public struct ServiceWaitTarget: Sendable {
   /// The service's object name.
   public let service: String
-  private let condition: Dependency.Condition
+  private let condition: ServiceDependency.Condition
   private let workload: JSONValue
   private let replicas: Int
 
@@ -24,13 +24,13 @@ public struct Goal: Sendable {
   }
 
   /// Only pods of this version of the workload count.
-  public init(_ condition: Dependency.Condition, of service: Service, workload: JSONValue) {
+  public init(_ condition: ServiceDependency.Condition, of service: Service, workload: JSONValue) {
     (self.service, self.condition, self.workload, replicas) = (
       service.objectName, condition, workload, service.replicas
     )
   }
 
-  public init(_ condition: Dependency.Condition, of existing: ServiceWorkload) {
+  public init(_ condition: ServiceDependency.Condition, of existing: ServiceWorkload) {
     (service, self.condition, workload, replicas) = (
       existing.address.name, condition, existing.object, existing.replicas
     )
@@ -73,14 +73,14 @@ public struct Goal: Sendable {
         && !$0.isTerminating
     }
     if replicas == 0 { return .reached("scaled to 0") }
-    let met = own.filter(meets)
+    let met = own.filter(isMetByContainer)
     if met.count >= replicas {
       let exited = condition == .healthy ? met.count(where: \.isFinished) : 0
       if exited == 0 { return .reached(stateName) }
       return .reached(
         exited == met.count ? "exited (0)" : "exited (0) in \(exited) of \(met.count) replicas")
     }
-    let unmet = own.filter { !meets($0) }
+    let unmet = own.filter { !isMetByContainer($0) }
     for container in unmet {
       if case .stuck(let reason) = container.state { return .failed(reason) }
       let cannotBecomeHealthy =
@@ -96,7 +96,7 @@ public struct Goal: Sendable {
     return unmet.first.map { .waiting($0.statusText) } ?? .missingPod
   }
 
-  private func meets(_ container: Container) -> Bool {
+  private func isMetByContainer(_ container: Container) -> Bool {
     switch condition {
     // A Deployment retains the pods that a node shutdown has terminated.
     case .started:

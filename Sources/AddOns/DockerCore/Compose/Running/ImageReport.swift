@@ -4,7 +4,7 @@ import KubeClientCore
 import Objects
 
 /// The settings of an image that a node reports for an inspection pod.
-public struct ImageReport: Sendable {
+public struct InspectedImageSettings: Sendable {
   /// The `VOLUME` paths.
   let volumes: [String]
   /// The `Healthcheck` of the image's configuration, or null.
@@ -39,7 +39,7 @@ public struct ImageReport: Sendable {
 
   var annotations: [String: String] {
     [
-      ComposeMetadata.imageVolumes: JSONValue.texts(volumes).text(),
+      ComposeMetadata.imageVolumes: JSONValue.stringArray(volumes).text(),
       ComposeMetadata.imageHealthCheck: healthCheck.text(),
     ]
   }

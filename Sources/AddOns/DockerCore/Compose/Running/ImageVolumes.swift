@@ -9,7 +9,7 @@ import Objects
 /// Only a node can pull an image with the cluster's mirrors and credentials. So a short-lived pod
 /// runs the image, and its node reports the paths in the pod's status.
 public struct ImageVolumes: Sendable {
-  public private(set) var translation: Translation
+  public private(set) var translation: ProjectTranslation
   public private(set) var warnings: [ComposeFinding] = []
   private let inventory: ProjectInventory
   private let recreates: Bool
@@ -17,7 +17,7 @@ public struct ImageVolumes: Sendable {
   /// A StatefulSet's name and a hash must fit into one label value.
   private static let indexedNameBytesMax = 52
 
-  public init(_ translation: Translation, in inventory: ProjectInventory, recreates: Bool) {
+  public init(_ translation: ProjectTranslation, in inventory: ProjectInventory, recreates: Bool) {
     self.translation = translation
     self.inventory = inventory
     self.recreates = recreates
@@ -37,8 +37,8 @@ public struct ImageVolumes: Sendable {
   public func servicesToInspect() throws(ComposeFinding) -> [Service] {
     var services: [Service] = []
     for service in translation.project.services where service.replicas > 0 {
-      if let report = ImageReport(workload: workload(of: service)),
-        keepsRunning(try mounting(report, in: service))
+      if let report = InspectedImageSettings(workload: workload(of: service)),
+        keepsRunning(try applyingImageSettings(report, in: service))
       {
         continue
       }
@@ -50,27 +50,27 @@ public struct ImageVolumes: Sendable {
   /// Returns the pod that inspects the service's image.
   public func inspectionPod(for service: Service, pulls: Bool = false) -> JSONValue {
     let container = JSONValue.omittingEmpty([
-      "env": .namedValues([ContainerControl.inspectVariable: "2"]),
+      "env": .nameValueList([ContainerControl.inspectVariable: "2"]),
       "imagePullPolicy": pulls ? "Always" : .null,
     ])
-    return translation.object(
+    return translation.makeObject(
       "v1", "Pod", named: "\(service.objectName)-inspect", labels: translation.projectLabels,
       ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
   /// Adds the mounts to the services. `inspected` has the reports by image.
-  public mutating func mount(_ inspected: [String: ImageReport]) throws(ComposeFinding) {
+  public mutating func addMounts(_ inspected: [String: InspectedImageSettings]) throws(ComposeFinding) {
     for (index, service) in translation.project.services.enumerated() {
-      let recorded = ImageReport(workload: workload(of: service))
+      let recorded = InspectedImageSettings(workload: workload(of: service))
       var report = inspected[service.image ?? ""] ?? recorded
-      var mounted = try mounting(report, in: service)
+      var mounted = try applyingImageSettings(report, in: service)
       // Earlier releases ignored the image's check. Adding it is no reason to replace a container.
       report?.healthCheck = .null
-      let unchecked = try mounting(report, in: service)
+      let unchecked = try applyingImageSettings(report, in: service)
       if recorded?.healthCheck.isNull != false, !keepsRunning(mounted), keepsRunning(unchecked) {
         mounted = unchecked
       }
-      if let message = sharingProblem(of: mounted) {
+      if let message = sharedClaimMessage(of: mounted) {
         guard keepsRunning(service), inventory.replicas(of: service) > 1 else {
           throw service.field.error(message)
         }
@@ -98,9 +98,9 @@ public struct ImageVolumes: Sendable {
   }
 
   /// Returns a message if the replicas would share a claim, and could corrupt each other's files.
-  private func sharingProblem(of service: Service) -> String? {
+  private func sharedClaimMessage(of service: Service) -> String? {
     let shared = service.mounts.first {
-      service.replicas > 1 && $0.volume?.owner == service.objectName && !service.isIndexed($0)
+      service.replicas > 1 && $0.volume?.owner == service.objectName && !service.isMountedPerReplica($0)
     }
     return shared.map {
       "the volume at \($0.target) supports only one replica; run one replica, or save the data "
@@ -122,7 +122,7 @@ public struct ImageVolumes: Sendable {
   }
 
   /// `report` is nil if the image's settings are unknown.
-  private func mounting(_ report: ImageReport?, in service: Service) throws(ComposeFinding)
+  private func applyingImageSettings(_ report: InspectedImageSettings?, in service: Service) throws(ComposeFinding)
     -> Service
   {
     var mounted = service
@@ -132,21 +132,21 @@ public struct ImageVolumes: Sendable {
     mounted.mounts.removeAll { $0.source == .scratch }
     let scratch = service.mounts.filter { $0.source == .scratch }
     for mount in try translation.project.inheritedMounts(of: service)
-    where mount.source != .scratch && !mounted.covers(mount.target) {
+    where mount.source != .scratch && !mounted.hasMountContaining(mount.target) {
       mounted.mounts.insert(mount, at: 0)
     }
     for var mount in scratch where !mounted.mounts.contains(where: { $0.target == mount.target }) {
       mount.source = .volume(.anonymous(at: mount.target, of: service))
       mounted.mounts.append(mount)
     }
-    for path in report?.volumes ?? [] where !mounted.covers(path) {
+    for path in report?.volumes ?? [] where !mounted.hasMountContaining(path) {
       let volume = ComposeVolume.anonymous(at: path, of: service)
       mounted.mounts.insert(Mount(source: .volume(volume), target: path, copiesImage: true), at: 0)
     }
     for (index, mount) in mounted.mounts.enumerated() {
       guard var volume = mount.volume, volume.owner != nil else { continue }
       // A claim from an older release, or from a manifest, has its data at the root.
-      let claim = inventory.objects[inventory.claim(of: volume)]
+      let claim = inventory.objects[inventory.claimAddress(of: volume)]
       volume.hasReplicaDirectories =
         claim.map { $0.annotation(ComposeMetadata.replicaDirectories) != nil } ?? true
       mounted.mounts[index].source = .volume(volume)
@@ -155,7 +155,7 @@ public struct ImageVolumes: Sendable {
   }
 
   private func workload(of service: Service) -> JSONValue {
-    inventory.workload(of: service).flatMap { inventory.objects[$0] } ?? [:]
+    inventory.workloadAddress(of: service).flatMap { inventory.objects[$0] } ?? [:]
   }
 
   private func keepsRunning(_ service: Service) -> Bool {
@@ -177,7 +177,7 @@ public struct ImageVolumes: Sendable {
 
 extension Service {
   /// Returns true if a mount contains the path. A new volume there would hide that mount's data.
-  fileprivate func covers(_ path: String) -> Bool {
+  fileprivate func hasMountContaining(_ path: String) -> Bool {
     (mounts.map(\.target) + files.map(\.target)).contains {
       (path + "/").hasPrefix(bytes: ComposePath.resolve($0, in: "/") + "/")
     }

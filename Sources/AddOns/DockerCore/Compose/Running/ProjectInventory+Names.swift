@@ -6,28 +6,28 @@ public import KubeClientCore
 // written, so that one is never used or deleted in place of the other.
 extension ProjectInventory {
   /// Returns the name of another project that has objects in this namespace.
-  public func project(otherThan givenName: String) -> String? {
+  public func conflictingProjectName(otherThan givenName: String) -> String? {
     objects.values.filter { $0.label(ComposeMetadata.project) == project }
       .compactMap { $0.annotation(ComposeMetadata.projectName) }.filter {
-        !$0.hasBytes(of: givenName)
+        !$0.hasSameBytes(of: givenName)
       }.min()
   }
 
   /// Returns errors for volumes and services whose objects already exist under a different original
   /// name.
-  public func nameConflicts(with translation: Translation) -> [ComposeFinding] {
+  public func nameConflicts(with translation: ProjectTranslation) -> [ComposeFinding] {
     var desired: [(name: String, place: String, address: ObjectAddress)] = []
     for volume in translation.volumes where !volume.isExternal {
-      desired.append((volume.name, volume.location, claim(of: volume)))
+      desired.append((volume.name, volume.location, claimAddress(of: volume)))
     }
     for service in translation.project.services {
-      guard let address = workload(of: service) else { continue }
+      guard let address = workloadAddress(of: service) else { continue }
       desired.append((service.name, service.field.location, address))
     }
     return desired.compactMap { name, location, address in
       guard let other = objects[address]?.annotation(ComposeMetadata.name),
         let owner = objects[address]?.annotation(ComposeMetadata.projectName),
-        !other.hasBytes(of: name) || !owner.hasBytes(of: translation.project.givenName)
+        !other.hasSameBytes(of: name) || !owner.hasSameBytes(of: translation.project.givenName)
       else { return nil }
       return ComposeFinding(
         at: location,
@@ -36,18 +36,18 @@ extension ProjectInventory {
   }
 
   /// Returns the merge patches that record the names on claims of an older release.
-  public func namePatches(for translation: Translation) -> [(ObjectAddress, JSONValue)] {
+  public func namePatches(for translation: ProjectTranslation) -> [(ObjectAddress, JSONValue)] {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
-      guard let found = objects[claim(of: volume)], found.annotation(ComposeMetadata.name) == nil
+      guard let found = objects[claimAddress(of: volume)], found.annotation(ComposeMetadata.name) == nil
       else {
         return nil
       }
       let annotations = JSONValue.dictionary(translation.nameAnnotations(volume.name))
-      return (claim(of: volume), ["metadata": ["annotations": annotations]])
+      return (claimAddress(of: volume), ["metadata": ["annotations": annotations]])
     }
   }
 
-  func workload(of service: Service) -> ObjectAddress? {
+  func workloadAddress(of service: Service) -> ObjectAddress? {
     workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
   }
 }

@@ -28,7 +28,7 @@ public struct ProjectInventory: Sendable {
     Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
   }
 
-  public mutating func add(_ list: [JSONValue], of collection: ObjectAddress) {
+  public mutating func addObjects(_ list: [JSONValue], of collection: ObjectAddress) {
     for object in list {
       let name = object.name
       objects[
@@ -59,13 +59,13 @@ public struct ProjectInventory: Sendable {
 
   public var hasServer: Bool { workloads.contains { !$0.isJob && $0.isActive } }
 
-  public func has(_ object: JSONValue) -> Bool {
+  public func containsObject(_ object: JSONValue) -> Bool {
     ObjectAddress(of: object).map(objects.keys.contains) ?? false
   }
 
   /// Returns errors for conflicting objects that the project does not own, and for missing external
   /// objects.
-  public func preflightErrors(to translation: Translation) -> [ComposeFinding] {
+  public func preflightErrors(to translation: ProjectTranslation) -> [ComposeFinding] {
     var findings = nameConflicts(with: translation)
     for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
       guard let found = objects[address], found.label(ComposeMetadata.project) != project else {
@@ -77,32 +77,32 @@ public struct ProjectInventory: Sendable {
           "already exists and is not part of this project; choose another project name with -p"))
     }
     for volume in translation.volumes where volume.isExternal {
-      guard !objects.keys.contains(claim(of: volume)) else { continue }
+      guard !objects.keys.contains(claimAddress(of: volume)) else { continue }
       findings.append(
         ComposeFinding(
-          at: volume.location, "external volume not found; create \(claim(of: volume)) first"))
+          at: volume.location, "external volume not found; create \(claimAddress(of: volume)) first"))
     }
     for file in translation.project.services.flatMap(\.files) where file.isExternal {
       let address = ObjectAddress(
         "v1", file.object.kind, namespace: project, name: file.object.name)
-      let contents = ["data", "binaryData"].compactMap { objects[address]?[$0]?[FileObject.key] }
+      let contents = ["data", "binaryData"].compactMap { objects[address]?[$0]?[FileObjectReference.key] }
       guard contents.isEmpty else { continue }
       findings.append(
         file.definition.error(
           "declared as external but not found; "
-            + "create \(address) with the data key `\(FileObject.key)`"))
+            + "create \(address) with the data key `\(FileObjectReference.key)`"))
     }
     return findings
   }
 
   /// Returns the objects to delete before the services start: objects that are no longer needed,
   /// changed or finished Jobs, stuck workloads, and the helper pods of an interrupted run.
-  public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
+  public func staleObjects(for translation: ProjectTranslation, recreating: Bool) -> [ObjectAddress] {
     let services = Set(translation.project.services.map(\.objectName))
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(grouping: pods, by: \.service)
     let desired = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
-    return owned { address, found in
+    return ownedObjects { address, found in
       guard let service = found.label(ComposeMetadata.service) else {
         return address.kind == "Pod" && found.owningService == nil
       }
@@ -135,34 +135,34 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the objects of services that the files no longer have.
   public func orphans(of project: Project) -> [ObjectAddress] {
-    let known = (project.document["services"]?.members ?? []).map { ObjectName.label($0.name) }
-    return owned { _, found in found.owningService.map { !known.contains($0) } ?? false }
+    let known = (project.document["services"]?.members ?? []).map { KubernetesNames.dnsLabel($0.name) }
+    return ownedObjects { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
   /// Returns the service's mounts whose volumes have not been initialized from the image yet.
-  public func unseededMounts(of service: Service) -> [Mount] {
+  public func uninitializedMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.compactMap { mount -> Mount? in
       guard mount.copiesImage, let volume = mount.volume else { return nil }
-      if objects[claim(of: volume)]?.annotation(ComposeMetadata.seeded) == nil { return mount }
+      if objects[claimAddress(of: volume)]?.annotation(ComposeMetadata.seeded) == nil { return mount }
       var scaled = mount
       scaled.seededReplicas = max(1, replicas(of: service))
-      return service.isIndexed(mount) && scaled.seededReplicas < service.replicas ? scaled : nil
+      return service.isMountedPerReplica(mount) && scaled.seededReplicas < service.replicas ? scaled : nil
     }
     return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
   }
 
   func replicas(of service: Service) -> Int {
-    let spec = workload(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
+    let spec = workloadAddress(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
     return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
   }
 
-  public func claim(of volume: ComposeVolume) -> ObjectAddress {
+  public func claimAddress(of volume: ComposeVolume) -> ObjectAddress {
     ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
   }
 
   /// Returns the project's objects that satisfy `predicate`, excluding the pods of workloads, which
   /// are deleted with their owner.
-  func owned(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+  func ownedObjects(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
     let chosen = objects.filter { address, found in
       found.label(ComposeMetadata.project) == project
         && AnyKind.Object(value: found).metadata.ownerReferences.isEmpty

@@ -16,7 +16,7 @@ public struct RemovalPlan: Sendable {
     let others = inventory.workloads.filter { !services.contains($0.address.name) }
     let used = Set(
       others.flatMap { $0.object.at("spec", "template").mountedObjects(in: inventory.project) })
-    removals = inventory.owned { address, found in
+    removals = inventory.ownedObjects { address, found in
       let owner = withAnonymousVolumes && !used.contains(address) ? found.anonymousVolumeOwner : nil
       return services.contains(found.owningService ?? owner ?? "")
     }
@@ -24,7 +24,7 @@ public struct RemovalPlan: Sendable {
 
   /// Plans the removal of the declared objects, or of the whole project if `declared` is nil.
   public init(
-    _ declared: Declarations?, in inventory: ProjectInventory, withVolumes: Bool, withOrphans: Bool
+    _ declared: DeclaredNames?, in inventory: ProjectInventory, withVolumes: Bool, withOrphans: Bool
   ) {
     let oneOffs = inventory.workloads.filter(\.isOneOff)
     let services =
@@ -37,14 +37,14 @@ public struct RemovalPlan: Sendable {
               || declared.services.contains($0.object.annotation(ComposeMetadata.oneOff) ?? "")
           }.map(\.name)
       }
-    let orphans = inventory.owned { address, found in
-      ProjectInventory.workloadKinds.contains(address.kind) && !found.isNamed(in: services)
+    let orphans = inventory.ownedObjects { address, found in
+      ProjectInventory.workloadKinds.contains(address.kind) && !found.hasOriginalName(in: services)
     }
     messages = orphans.map {
       "kept \($0): not in the Compose file or not in an active profile; "
         + "remove it with --remove-orphans"
     }
-    let labels = services.map { Set($0.map(ObjectName.label)).subtracting(orphans.map(\.name)) }
+    let labels = services.map { Set($0.map(KubernetesNames.dnsLabel)).subtracting(orphans.map(\.name)) }
     let otherPods = inventory.objects.filter {
       $0.key.kind == "Pod" && $0.value.label(ComposeMetadata.project) != inventory.project
         && !Container(pod: $0.value).isFinished
@@ -52,16 +52,16 @@ public struct RemovalPlan: Sendable {
     let templates = orphans.compactMap { inventory.objects[$0]?.at("spec", "template") }
     let used = Set(
       (templates + Array(otherPods.values)).flatMap { $0.mountedObjects(in: inventory.project) })
-    let selected = inventory.owned { address, found in
+    let selected = inventory.ownedObjects { address, found in
       if let service = found.owningService ?? found.anonymousVolumeOwner {
         return labels?.contains(service) ?? true
       }
-      if address == BuiltImages.address(in: inventory.project) { return orphans.isEmpty }
+      if address == BuiltImages.configMapAddress(in: inventory.project) { return orphans.isEmpty }
       return address.kind != ProjectInventory.claimKind
-        || withVolumes && found.isNamed(in: declared?.volumes)
+        || withVolumes && found.hasOriginalName(in: declared?.volumes)
     }
     removals = selected.filter { !used.contains($0) }
-    let retained = inventory.owned { address, _ in
+    let retained = inventory.ownedObjects { address, _ in
       withVolumes && address.kind == ProjectInventory.claimKind && !removals.contains(address)
     }
     messages += retained.map {
@@ -74,10 +74,10 @@ public struct RemovalPlan: Sendable {
 
 extension JSONValue {
   /// Returns true if the object was created for one of the names, or if `names` is nil.
-  fileprivate func isNamed(in names: [String]?) -> Bool {
+  fileprivate func hasOriginalName(in names: [String]?) -> Bool {
     guard let names else { return true }
     if let written = annotation(ComposeMetadata.name) { return names.contains(exactly: written) }
-    return names.contains { ObjectName.label($0) == name }
+    return names.contains { KubernetesNames.dnsLabel($0) == name }
   }
 
   /// The service of an anonymous volume's claim. Older releases recorded it only in the name.

@@ -16,18 +16,18 @@ extension ServiceWorkload {
   }
 
   /// Returns the name of the files, or nil if Docker would recreate the containers.
-  public func filesName(keptFor service: Service, in translation: Translation) -> String? {
+  public func retainedFilesName(keptFor service: Service, in translation: ProjectTranslation) -> String? {
     let image = AnyKind.Workload(value: object).spec.template.spec.containers.first?.image
     guard image == translation.image(of: service),
       object.annotation(ComposeMetadata.outdated) == nil,
       object.annotation(ComposeMetadata.configuration) == service.configurationDigest
-        || update(to: translation.workload(of: service)) != nil
+        || inPlaceUpdateWrite(to: translation.workload(of: service)) != nil
     else { return nil }
     return filesName
   }
 
   /// Returns the writes that make a Deployment remove the added replicas first, as Docker does.
-  public func preferringCurrentReplicas(to count: Int) -> [APIWrite] {
+  public func scaleDownOrderWrites(to count: Int) -> [APIWrite] {
     guard address.kind == "Deployment", count > replicas else { return [] }
     let cost = JSONValue.string(String(Int(Int32.max) - replicas))
     return containers.filter { $0.deletionCost == nil }.map {
@@ -38,7 +38,7 @@ extension ServiceWorkload {
   }
 
   /// Returns true if scaling down may remove other replicas than those that were added last.
-  public func removesAnyReplica(scalingTo count: Int) -> Bool {
+  public func mayRemoveOlderReplicas(scalingTo count: Int) -> Bool {
     guard address.kind == "Deployment", count > 0, count < replicas else { return false }
     return containers.count { $0.deletionCost ?? 0 >= Int(Int32.max) - count } != count
   }
@@ -59,7 +59,7 @@ extension ServiceWorkload {
       "nodeName": object.at("spec", "template", "spec", "nodeSelector", "kubernetes.io/hostname"),
       "tolerations": [["operator": "Exists"]],
     ]
-    return placeholderAddress.object([
+    return placeholderAddress.makeObject([
       "metadata": [
         "labels": .dictionary(labels),
         "annotations": [ContainerControl.reserveFilesAnnotation: .string(filesName)],

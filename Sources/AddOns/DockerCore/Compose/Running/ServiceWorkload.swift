@@ -30,7 +30,7 @@ public struct ServiceWorkload: Sendable {
   /// A Job's conditions follow its pods with a delay, and outlast them.
   private var hasJobEnded: Bool {
     ["Complete", "Failed"].contains { BatchV1.Job(value: object).status.conditions.isTrue($0) }
-      || Goal(.completed, of: self).progress(containers).isFinal
+      || ServiceWaitTarget(.completed, of: self).progress(containers).isFinal
   }
 
   public var replicas: Int {
@@ -43,9 +43,9 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// The conditions that the service waits for, by the object names of the other services.
-  public var dependencies: [String: Dependency.Condition] {
+  public var dependencies: [String: ServiceDependency.Condition] {
     (JSONValue(annotation: object.annotation(ComposeMetadata.dependencies)).object?.strings ?? [:])
-      .compactMapValues(Dependency.Condition.init)
+      .compactMapValues(ServiceDependency.Condition.init)
   }
 
   private var stopRecord: JSONValue {
@@ -68,8 +68,8 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
-  public func checkVolumes() throws(ComposeFinding) {
-    guard ImageReport(workload: object) == nil, containers.contains(where: \.isRunning) else {
+  public func checkStopPreservesVolumes() throws(ComposeFinding) {
+    guard InspectedImageSettings(workload: object) == nil, containers.contains(where: \.isRunning) else {
       return
     }
     throw ComposeFinding(
@@ -85,7 +85,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Throws if `start` and `up` leave a replica exited.
-  public func checkReplicas() throws(ComposeFinding) {
+  public func checkNoExitedReplica() throws(ComposeFinding) {
     guard hasExitedReplica else { return }
     throw ComposeFinding(
       at: name,
@@ -96,7 +96,7 @@ public struct ServiceWorkload: Sendable {
   /// A pod like those that the workload's controller creates.
   public var pod: JSONValue {
     ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name)
-      .object(object.at("spec", "template"))
+      .makeObject(object.at("spec", "template"))
   }
 
   /// Returns the write that removes the pods, and records how their containers exited.
@@ -143,7 +143,7 @@ public struct ServiceWorkload: Sendable {
 
   /// The workload without its status and the metadata that the server sets.
   var manifest: JSONValue {
-    address.object([
+    address.makeObject([
       "metadata": [
         "labels": object.at("metadata", "labels"),
         "annotations": object.at("metadata", "annotations"),
@@ -154,7 +154,7 @@ public struct ServiceWorkload: Sendable {
 
   /// Returns the patch that updates the workload to `desired` without replacing its pods, or nil if
   /// they must be replaced.
-  public func update(to desired: JSONValue) -> APIWrite? {
+  public func inPlaceUpdateWrite(to desired: JSONValue) -> APIWrite? {
     let images = [object, desired].map {
       AnyKind.Workload(value: $0).spec.template.spec.containers.first?.image
     }
@@ -174,7 +174,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Returns the write that makes the next `up` replace containers that run another image.
-  public func outdatedWrite(pulled id: String) -> APIWrite? {
+  public func markOutdatedWrite(pulled id: String) -> APIWrite? {
     guard containers.contains(where: { !$0.imageID.isEmpty && $0.imageID != id }) else {
       return nil
     }
@@ -186,19 +186,19 @@ public struct ServiceWorkload: Sendable {
   public static func dependentsToRestart(before: [Self], after: [Self], includingExited: Bool)
     -> [Self]
   {
-    func runs(_ workload: Self) -> [String] {
+    func containerRunIDs(_ workload: Self) -> [String] {
       workload.containers.filter { ($0.isRunning || includingExited) && !$0.isTerminating }.map {
         "\($0.pod) \($0.restarts)"
       }
     }
-    let earlier = Set(before.flatMap(runs))
+    let earlier = Set(before.flatMap(containerRunIDs))
     var restarted: Set<Substring> = []
-    return Array(inStartOrder(after).joined()).filter { workload in
+    return Array(groupedByStartOrder(after).joined()).filter { workload in
       // A container is killed when the PID namespace that it has joined is destroyed.
       let wasKilled = workload.containers.contains {
         $0.exitCode == 137 && earlier.contains("\($0.pod) \($0.restarts)")
       }
-      let current = runs(workload)
+      let current = containerRunIDs(workload)
       guard !workload.isOneOff, includingExited || wasKilled || !current.isEmpty else {
         return false
       }
@@ -211,7 +211,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Groups the workloads so that each depends only on those of earlier groups.
-  public static func inStartOrder(_ workloads: [Self]) -> [[Self]] {
+  public static func groupedByStartOrder(_ workloads: [Self]) -> [[Self]] {
     var (groups, rest): ([[Self]], _) = ([], workloads)
     while !rest.isEmpty {
       let names = Set(rest.map(\.address.name))
@@ -231,7 +231,7 @@ extension ProjectInventory {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(
       grouping: pods.sorted { ($0.pod.count, $0.pod) < ($1.pod.count, $1.pod) }, by: \.service)
-    return owned { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
+    return ownedObjects { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
       $0.name < $1.name
     }.map {
       ServiceWorkload(

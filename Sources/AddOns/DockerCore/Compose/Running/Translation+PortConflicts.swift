@@ -2,7 +2,7 @@ public import JSON
 import KubeClientCore
 import Objects
 
-extension Translation {
+extension ProjectTranslation {
   /// Returns errors for the published ports that a pod in another namespace uses. `pods` are the
   /// node's pods.
   public func portConflicts(with pods: [JSONValue]) -> [ComposeFinding] {

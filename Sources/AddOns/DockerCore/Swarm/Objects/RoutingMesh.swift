@@ -22,7 +22,7 @@ public struct RoutingMesh {
   }
 
   private var addresses: JSONValue {
-    .texts(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
+    .stringArray(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
   }
 
   /// The writes that add the published ports to nodes that have joined, and remove them from nodes
@@ -47,15 +47,15 @@ public struct RoutingMesh {
     return [false, true].compactMap { isNodePort -> JSONValue? in
       let own = ports.filter { ($0.published.map(Self.nodePorts.contains) ?? true) == isNodePort }
       if own.isEmpty { return .none }
-      let name = ObjectName.label(spec.key + (isNodePort ? "-published" : "-mesh"))
+      let name = KubernetesNames.dnsLabel(spec.key + (isNodePort ? "-published" : "-mesh"))
       let entries = own.map {
-        $0.serviceEntry(at: $0.published ?? $0.target, isNodePort: isNodePort)
+        $0.servicePortEntry(at: $0.published ?? $0.target, isNodePort: isNodePort)
       }
       var fields: JSONValue = isNodePort ? ["type": "NodePort"] : ["externalIPs": addresses]
       fields[at: "selector"] = labels
       fields[at: "ports"] = .array(entries.distinct(by: \.self))
       return ObjectAddress("v1", "Service", namespace: spec.namespace, name: name)
-        .object(["metadata": ["labels": labels], "spec": fields])
+        .makeObject(["metadata": ["labels": labels], "spec": fields])
     }
   }
 
@@ -65,7 +65,7 @@ public struct RoutingMesh {
       throw .portInUse(number, by: "a system service on the nodes")
     }
     for other in state.networkServices where !spec.owns(other) {
-      let usedPorts = PublishedPort.all(of: other).filter {
+      let usedPorts = PublishedPort.publishedPorts(of: other).filter {
         $0.transport == port.transport.lowercased()
       }
       guard usedPorts.contains(where: { $0.number == number }) else { continue }
@@ -78,7 +78,7 @@ public struct RoutingMesh {
 
 extension ComposePort {
   /// Returns the Service port entry that forwards `number` to this port's target.
-  func serviceEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
+  func servicePortEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
     .omittingEmpty([
       "name": .string("\(transport.lowercased())-\(number)"), "protocol": .string(transport),
       "port": .integer(number), "targetPort": .integer(target),

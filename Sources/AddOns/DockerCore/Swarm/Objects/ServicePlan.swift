@@ -7,7 +7,7 @@ public struct ServicePlan: Sendable {
   public private(set) var spec: SwarmServiceSpec
   public let existing: SwarmService?
   public let isRollback: Bool
-  public private(set) var translation: Translation
+  public private(set) var translation: ProjectTranslation
   /// The objects to delete first.
   public private(set) var obsolete: [ObjectAddress] = []
   /// The objects that must exist before the first pod starts.
@@ -22,7 +22,7 @@ public struct ServicePlan: Sendable {
   private static let progressSeconds = 300
 
   public init(_ desired: SwarmServiceSpec, in state: SwarmState, isRollback: Bool = false) throws {
-    try state.checkNames(of: desired)
+    try state.checkNameCollisions(of: desired)
     spec = desired
     self.isRollback = isRollback
     existing = state.services.first { desired.owns($0.object) || $0.name == desired.name }
@@ -35,13 +35,13 @@ public struct ServicePlan: Sendable {
       // A stack file does not record `--force`, and must not cause the tasks to be replaced again.
       if !isRollback { spec.forcedCount = max(desired.forcedCount, old.forcedCount) }
     }
-    supportingObjects = try spec.chooseCopies(in: state)
-    translation = Translation(try spec.project())
+    supportingObjects = try spec.selectSecretAndConfigCopies(in: state)
+    translation = ProjectTranslation(try spec.singleServiceProject())
     deploy = try DeploySettings(translation.project.services[0])
     if !spec.isGlobal { spec.replicas = .integer(service.replicas) }
     // Tasks can wait for a node, but new volumes must be initialized before the command exits.
     if existing == nil, service.replicas > 0, !translation.claims.isEmpty,
-      !deploy.placement.isPossible(among: state.nodes)
+      !deploy.placement.isSatisfiable(among: state.nodes)
     {
       throw SwarmError.noNodeForVolume(service: spec.name)
     }
@@ -62,7 +62,7 @@ public struct ServicePlan: Sendable {
     let mesh = try RoutingMesh(state).services(
       for: service.ports.filter { !$0.isHostMode }, of: spec,
       labels: .dictionary(translation.labels(of: service)))
-    let objects = nameServices + mesh + [translation.policy(of: service)]
+    let objects = nameServices + mesh + [translation.networkPolicy(of: service)]
     supportingObjects += objects.map(\.withManagedLabel)
     for old in state.networkServices + state.supportingObjects {
       guard let address = ObjectAddress(of: old) else { continue }
@@ -77,8 +77,8 @@ public struct ServicePlan: Sendable {
   }
 
   private var nameServices: [JSONValue] {
-    let ports = (service.ports + service.exposed).map { $0.serviceEntry(at: $0.target) }
-    return translation.nameServices(of: service).map { headless in
+    let ports = (service.ports + service.exposed).map { $0.servicePortEntry(at: $0.target) }
+    return translation.hostNameServices(of: service).map { headless in
       var object = headless
       // Swarm routes only to healthy tasks.
       object[at: "spec.publishNotReadyAddresses"] = .null
@@ -96,7 +96,7 @@ public struct ServicePlan: Sendable {
     var fields: JSONValue = [
       "selector": ["matchLabels": labels], "minReadySeconds": .integer(policy.readySeconds),
     ]
-    fields[at: "template"] = template(selector: ["matchLabels": labels], nodes: nodes)
+    fields[at: "template"] = podTemplate(selector: ["matchLabels": labels], nodes: nodes)
     fields[at: spec.isGlobal ? "updateStrategy" : "strategy"] = policy.strategy
     var metadata: JSONValue = ["labels": labels]
     if !spec.isGlobal {
@@ -107,7 +107,7 @@ public struct ServicePlan: Sendable {
         metadata[at: "annotations"] = ["keelson.dev/revert-on-failure": "true"]
       }
     }
-    workload = spec.workload.object(["metadata": metadata, "spec": fields]).withManagedLabel
+    workload = spec.workload.makeObject(["metadata": metadata, "spec": fields]).withManagedLabel
     // Deploying the same file twice must not lose the spec to roll back to.
     let previous = existing?.spec == spec ? existing?.previous : existing?.spec
     workload.record = [
@@ -116,20 +116,20 @@ public struct ServicePlan: Sendable {
     ]
   }
 
-  private func template(selector: JSONValue, nodes: [SwarmNode]) -> JSONValue {
+  private func podTemplate(selector: JSONValue, nodes: [SwarmNode]) -> JSONValue {
     var unpublished = service
     unpublished.ports = service.ports.filter(\.isHostMode)
     var template = translation.podTemplate(of: unpublished).withManagedLabel
     deploy.placement.apply(to: &template[at: "spec"], selector: selector, nodes: nodes)
-    template[at: "spec.containers"] = .array(template[at: "spec.containers"].elements.map(adapted))
-    let version = ObjectName.digest("\(spec.forcedCount) \(template.goJSON)")
+    template[at: "spec.containers"] = .array(template[at: "spec.containers"].elements.map(adaptedForSwarm))
+    let version = KubernetesNames.shortChecksum("\(spec.forcedCount) \(template.goJSON)")
     template[at: "metadata.annotations"][key: SwarmMetadata.version] = .string(version)
     return template
   }
 
   /// Adapts a container to Swarm, which unlike Docker on one host always pulls `latest` and
   /// replaces unhealthy tasks.
-  private func adapted(_ container: JSONValue) -> JSONValue {
+  private func adaptedForSwarm(_ container: JSONValue) -> JSONValue {
     var adapted = container
     if service.field["pull_policy"] == nil, service.image?.withImageTag.hasSuffix(":latest") == true
     {
@@ -146,13 +146,13 @@ public struct ServicePlan: Sendable {
 extension SwarmServiceSpec {
   /// Reuses the existing copies of secrets and configs that the spec names. Returns new copies for
   /// the rest.
-  fileprivate mutating func chooseCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
+  fileprivate mutating func selectSecretAndConfigCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
     let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
       \.name)
     var created: [JSONValue] = []
     var chosen: JSONValue = [:]
-    for kind in SwarmFile.Kind.allCases {
-      for name in files(kind) {
+    for kind in SwarmSecretOrConfig.Kind.allCases {
+      for name in fileNames(kind) {
         var copyName = copies[at: kind.section][key: name].plainText
         if !existingNames.contains(copyName) {
           guard let original = state.files.first(where: { $0.kind == kind && $0.name == name })

@@ -5,7 +5,7 @@ public import KubeClientCore
 public struct SwarmState: Sendable {
   public var nodes: [SwarmNode] = []
   public var services: [SwarmService] = []
-  public var files: [SwarmFile] = []
+  public var files: [SwarmSecretOrConfig] = []
   /// All Kubernetes Services, because any of them may use a port.
   public var networkServices: [JSONValue] = []
   /// The network policies of services, and the copies of secrets and configs.
@@ -25,13 +25,13 @@ public struct SwarmState: Sendable {
   }
 
   /// Throws if a new stack, volume or network would map to the same object as another one.
-  func checkNames(of spec: SwarmServiceSpec) throws(SwarmError) {
+  func checkNameCollisions(of spec: SwarmServiceSpec) throws(SwarmError) {
     var known = services.map(\.spec).filter { $0.namespace == spec.namespace }.flatMap(
       \.sharedNames)
     for new in spec.sharedNames where !known.contains(where: { $0 == new }) {
-      let label = ObjectName.label(new.name)
+      let label = KubernetesNames.dnsLabel(new.name)
       if let other = known.first(where: {
-        $0.noun == new.noun && ObjectName.label($0.name) == label
+        $0.noun == new.noun && KubernetesNames.dnsLabel($0.name) == label
       }) {
         throw .nameCollision(noun: new.noun, name: new.name, other: other.name)
       }
@@ -40,14 +40,14 @@ public struct SwarmState: Sendable {
   }
 
   /// Frees the ports and names of a service that is about to be removed.
-  public mutating func forget(_ spec: SwarmServiceSpec) {
+  public mutating func releasePortsAndNames(_ spec: SwarmServiceSpec) {
     services.removeAll { $0.name == spec.name }
     networkServices.removeAll(where: spec.owns)
   }
 
   /// Adds or replaces a stack's secret or config. Throws if the name belongs to another stack or
   /// object.
-  public mutating func put(_ file: SwarmFile) throws(SwarmError) {
+  public mutating func put(_ file: SwarmSecretOrConfig) throws(SwarmError) {
     if let old = files.first(where: { $0.address == file.address }),
       old.name != file.name || old.stack != file.stack
     {
@@ -58,15 +58,15 @@ public struct SwarmState: Sendable {
 
   /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
   /// repeated.
-  public func parts(of spec: SwarmServiceSpec) -> [ObjectAddress] {
+  public func objectAddresses(of spec: SwarmServiceSpec) -> [ObjectAddress] {
     (networkServices + supportingObjects).filter(spec.owns).compactMap(ObjectAddress.init(of:)) + [
       spec.workload
     ]
   }
 
   /// Returns the copies of a secret or config, and then itself. Fails if a service uses it.
-  public func parts(ofUnused file: SwarmFile) throws(SwarmError) -> [ObjectAddress] {
-    let users = services.filter { $0.spec.files(file.kind).contains(file.name) }
+  public func objectAddresses(ofUnused file: SwarmSecretOrConfig) throws(SwarmError) -> [ObjectAddress] {
+    let users = services.filter { $0.spec.fileNames(file.kind).contains(file.name) }
     guard users.isEmpty else {
       throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))
     }

@@ -39,7 +39,7 @@ extension String {
     split(byte: "/").last?.contains(":") == true ? self : self + ":latest"
   }
 
-  func checkAsName(of noun: String) throws(SwarmError) {
+  func validateAsName(of noun: String) throws(SwarmError) {
     let isPlain = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
     guard isPlain, (1...64).contains(count) else {
       throw .invalid(

@@ -3,7 +3,7 @@ public import JSON
 import PromQL
 
 /// The rows that `ls` or `ps` prints.
-public struct Listing: Sendable {
+public struct DockerTable: Sendable {
   private let columns: Columns
   private var rows: [[String: String]]
 
@@ -22,7 +22,7 @@ public struct Listing: Sendable {
   }
 
   /// Shortens IDs and errors, as Docker does without `--no-trunc`.
-  public mutating func truncate() {
+  public mutating func truncateIDsAndErrors() {
     for (index, row) in rows.enumerated() {
       rows[index]["ID"] = row["ID"].map { String($0.prefix(12)) }
       if let error = row["Error"], error.count > 32 {
@@ -33,7 +33,7 @@ public struct Listing: Sendable {
 
   /// The format is `table`, `json`, a Go template for each row, or `table` and such a template.
   public func lines(format: String) throws -> [String] {
-    let lines = try expand(format)
+    let lines = try renderTemplate(format)
     if let row = rows.first, lines.contains(where: { $0.contains("<no value>") }) {
       let fields = row.keys.sorted().joined(separator: ", ")
       throw SwarmError.invalid(what: "format", value: format, expected: "only the fields \(fields)")
@@ -41,7 +41,7 @@ public struct Listing: Sendable {
     return lines
   }
 
-  private func expand(_ format: String) throws -> [String] {
+  private func renderTemplate(_ format: String) throws -> [String] {
     let objects = rows.map(JSONValue.dictionary)
     let unescaped = format.replacing(bytes: "\\t", with: "\t")
     guard format.hasPrefix("table") else { return try Self.lines(of: objects, format: unescaped) }

@@ -14,8 +14,8 @@ extension SwarmServiceSpec {
         "ForceUpdate": .integer(forcedCount),
       ],
       "Mode": isGlobal ? ["Global": [:]] : ["Replicated": ["Replicas": replicas]],
-      "UpdateConfig": Self.inspection(ofPolicy: settings[at: "deploy.update_config"]),
-      "RollbackConfig": Self.inspection(ofPolicy: settings[at: "deploy.rollback_config"]),
+      "UpdateConfig": Self.inspectOutput(ofPolicy: settings[at: "deploy.update_config"]),
+      "RollbackConfig": Self.inspectOutput(ofPolicy: settings[at: "deploy.rollback_config"]),
     ]
   }
 
@@ -29,17 +29,17 @@ extension SwarmServiceSpec {
       "Image": .string(settings[at: "image"].plainText.withImageTag),
       "Labels": settings[at: "labels"], "Command": settings[at: "entrypoint"],
       "Args": settings[at: "command"], "Hostname": settings[at: "hostname"],
-      "Env": .texts(settings[at: "environment"].entries.map { "\($0)=\($1)" }.sorted()),
+      "Env": .stringArray(settings[at: "environment"].entries.map { "\($0)=\($1)" }.sorted()),
       "Dir": settings[at: "working_dir"], "User": settings[at: "user"], "Mounts": .array(mounts),
     ]
-    for kind in SwarmFile.Kind.allCases {
+    for kind in SwarmSecretOrConfig.Kind.allCases {
       let key = kind.rawValue.capitalized
-      container[key: key + "s"] = .array(files(kind).map { [key + "Name": .string($0)] })
+      container[key: key + "s"] = .array(fileNames(kind).map { [key + "Name": .string($0)] })
     }
     return .omittingEmpty(container)
   }
 
-  private static func inspection(ofPolicy policy: JSONValue) -> JSONValue {
+  private static func inspectOutput(ofPolicy policy: JSONValue) -> JSONValue {
     let delay = Duration(goText: policy[at: "delay"].plainText) ?? .zero
     return [
       "Parallelism": .integer(policy["parallelism"]?.integer ?? 1),

@@ -1,7 +1,7 @@
 public import JSON
 
 /// The progress of a service's tasks towards its spec.
-public struct Convergence: Sendable {
+public struct ServiceConvergence: Sendable {
   public let outcome: Outcome
   /// The progress lines for the user, including the reasons why tasks are blocked.
   public let lines: [String]
@@ -14,7 +14,7 @@ public struct Convergence: Sendable {
   }
 
   public init(of service: SwarmService, pods: [JSONValue]) {
-    let tasks = SwarmTask.all(of: service, among: pods).filter {
+    let tasks = SwarmTask.tasks(of: service, among: pods).filter {
       !$0.hasTerminated && !$0.isTerminating
     }
     let current = tasks.filter { $0.version == SwarmService.version(of: service.object) }

@@ -19,7 +19,7 @@ struct PublishedPort: CustomStringConvertible {
   }
 
   /// Returns the ports that a Kubernetes Service exposes on external addresses or as node ports.
-  static func all(of service: JSONValue) -> [PublishedPort] {
+  static func publishedPorts(of service: JSONValue) -> [PublishedPort] {
     let key = service[at: "spec.externalIPs"].isNull ? "nodePort" : "port"
     return service[at: "spec.ports"].elements.compactMap {
       PublishedPort($0, number: key, target: "targetPort")

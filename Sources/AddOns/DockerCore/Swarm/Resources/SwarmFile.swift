@@ -8,7 +8,7 @@ public import KubeClientCore
 /// namespace. The original is therefore stored in `SwarmMetadata.defaultNamespace`, and pods mount
 /// an immutable copy of one version. This also lets old tasks keep the old content during an
 /// update, and lets a rollback restore it.
-public struct SwarmFile: SwarmResource {
+public struct SwarmSecretOrConfig: SwarmResource {
   public let kind: Kind
   public private(set) var object: JSONValue
 
@@ -18,7 +18,7 @@ public struct SwarmFile: SwarmResource {
     public var objectKind: String { self == .secret ? "Secret" : "ConfigMap" }
     /// The top-level key for this kind in a Compose file.
     var section: String { rawValue + "s" }
-    var contentPath: String { (self == .secret ? "data." : "binaryData.") + FileObject.key }
+    var contentPath: String { (self == .secret ? "data." : "binaryData.") + FileObjectReference.key }
   }
 
   public static let bytesMax = 1000 << 10
@@ -30,18 +30,18 @@ public struct SwarmFile: SwarmResource {
 
   /// Creates a secret or config that is not stored yet. Labels are `KEY=VALUE`.
   public init(_ kind: Kind, name: String, labels: [String], content: Bytes) throws(SwarmError) {
-    try name.checkAsName(of: kind.rawValue)
+    try name.validateAsName(of: kind.rawValue)
     guard (1...Self.bytesMax).contains(content.count) else {
       throw .invalid(
         what: kind.rawValue, value: name, expected: "1 to \(Self.bytesMax) bytes of data")
     }
     self.kind = kind
     object = ObjectAddress(
-      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: ObjectName.label(name)
+      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: KubernetesNames.dnsLabel(name)
     )
-    .object(["metadata": ["labels": [SwarmMetadata.original: ""]]])
+    .makeObject(["metadata": ["labels": [SwarmMetadata.original: ""]]])
     object[at: kind.contentPath] = .string(Base64.encode(content))
-    let pairs = labels.map { $0.cut(at: "=") }.map { ($0.head, $0.tail ?? "") }
+    let pairs = labels.map { $0.splitOnce(at: "=") }.map { ($0.head, $0.tail ?? "") }
     object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
   }
 
@@ -59,25 +59,25 @@ public struct SwarmFile: SwarmResource {
   func copy(in namespace: String) -> JSONValue {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(
-      "v1", kind.objectKind, namespace: namespace, name: ObjectName.label(name)
+      "v1", kind.objectKind, namespace: namespace, name: KubernetesNames.dnsLabel(name)
     )
-    .object(["immutable": true])
+    .makeObject(["immutable": true])
     copy[at: "metadata.labels"] = [SwarmMetadata.copyOf: .string(object.name)]
     copy[at: kind.contentPath] = object[at: kind.contentPath]
     return copy
   }
 
-  public static let columns: Listing.Columns = [
+  public static let columns: DockerTable.Columns = [
     "ID": "ID", "Name": "NAME", "CreatedAt": "CREATED", "UpdatedAt": "UPDATED",
   ]
 
-  public static let secretColumns: Listing.Columns = [
+  public static let secretColumns: DockerTable.Columns = [
     "ID": "ID", "Name": "NAME", "Driver": "DRIVER", "CreatedAt": "CREATED", "UpdatedAt": "UPDATED",
   ]
 
-  public static var filters: [String: (SwarmFile) -> String] { [:] }
+  public static var filters: [String: (SwarmSecretOrConfig) -> String] { [:] }
 
-  public func row(now: WallTime) -> [String: String] {
+  public func tableRow(now: WallTime) -> [String: String] {
     [
       "ID": id, "Name": name, "Driver": "", "CreatedAt": createdAt.age(at: now),
       "UpdatedAt": updatedAt.age(at: now),
@@ -88,7 +88,7 @@ public struct SwarmFile: SwarmResource {
   /// The content of a secret is never shown.
   public var inspection: JSONValue {
     let data = kind == .config ? object[at: kind.contentPath] : .null
-    return inspection(with: [
+    return inspectOutput(with: [
       "Spec": ["Name": .string(name), "Labels": .dictionary(labels), "Data": data]
     ])
   }

@@ -21,7 +21,7 @@ public struct SwarmNode: SwarmResource {
 
   /// Control plane nodes are the managers. If there is none, as after `keelson up`, the first node
   /// is the manager.
-  public static func all(_ objects: [JSONValue]) -> [SwarmNode] {
+  public static func makeNodes(_ objects: [JSONValue]) -> [SwarmNode] {
     let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
     let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
     return objects.map { SwarmNode(object: $0, isManager: managers.contains($0.name)) }
@@ -53,11 +53,11 @@ public struct SwarmNode: SwarmResource {
   }
 
   /// Returns the write of `node update`. Added labels are `KEY=VALUE`, and removed ones are keys.
-  public func update(to availability: Availability?, adding: [String], removing: [String])
+  public func updateWrite(to availability: Availability?, adding: [String], removing: [String])
     throws(SwarmError) -> APIWrite
   {
     var changes = JSONObject()
-    for (key, value) in adding.map({ $0.cut(at: "=") }) { changes[key] = .string(value ?? "") }
+    for (key, value) in adding.map({ $0.splitOnce(at: "=") }) { changes[key] = .string(value ?? "") }
     for key in removing {
       guard labels[key] != nil else { throw .notFound(noun: "label on node \(name)", name: key) }
       changes[key] = .some(.null)
@@ -71,14 +71,14 @@ public struct SwarmNode: SwarmResource {
     return .patch(address, patch)
   }
 
-  public static let columns: Listing.Columns = [
+  public static let columns: DockerTable.Columns = [
     "ID": "ID", "Hostname": "HOSTNAME", "Status": "STATUS", "Availability": "AVAILABILITY",
     "ManagerStatus": "MANAGER STATUS", "EngineVersion": "ENGINE VERSION",
   ]
 
   public static var filters: [String: (SwarmNode) -> String] { ["role": \.role] }
 
-  public func row(now: WallTime) -> [String: String] {
+  public func tableRow(now: WallTime) -> [String: String] {
     [
       "ID": id, "Hostname": name, "Status": isReady ? "Ready" : "Down",
       "Availability": availability.rawValue.capitalized,
@@ -95,13 +95,13 @@ public struct SwarmNode: SwarmResource {
       "Resources": object[at: "status.capacity"].dockerResources,
       "Engine": ["EngineVersion": host[at: "kubeletVersion"]],
     ]
-    return inspection(with: [
+    return inspectOutput(with: [
       "Spec": [
         "Labels": .dictionary(labels), "Role": .string(role),
         "Availability": .string(availability.rawValue),
       ],
       "Description": description,
-      "Status": ["State": isReady ? "ready" : "down", "Addr": .text(ipAddresses.first)],
+      "Status": ["State": isReady ? "ready" : "down", "Addr": .optionalString(ipAddresses.first)],
       "ManagerStatus": isManager ? ["Reachability": .string(reachability)] : .null,
     ])
   }
@@ -114,6 +114,6 @@ extension [SwarmNode] {
   public func find(_ reference: String, onHost host: String) throws(SwarmError) -> SwarmNode {
     let own = first { $0.name == host } ?? first(where: \.isManager)
     if reference == "self", let own { return own }
-    return try find("node", reference)
+    return try findByNameOrID("node", reference)
   }
 }

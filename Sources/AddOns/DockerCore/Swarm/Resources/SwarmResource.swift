@@ -8,11 +8,11 @@ public protocol SwarmResource: Sendable {
   var name: String { get }
   var labels: [String: String] { get }
 
-  static var columns: Listing.Columns { get }
+  static var columns: DockerTable.Columns { get }
   /// The keys that `--filter` accepts in addition to `id`, `name` and `label`. Each returns the
   /// value to compare.
   static var filters: [String: (Self) -> String] { get }
-  func row(now: WallTime) -> [String: String]
+  func tableRow(now: WallTime) -> [String: String]
 }
 
 extension SwarmResource {
@@ -29,7 +29,7 @@ extension SwarmResource {
   }
 
   /// Puts the fields that `inspect` shows of every resource before the given ones.
-  func inspection(with fields: JSONValue) -> JSONValue {
+  func inspectOutput(with fields: JSONValue) -> JSONValue {
     let head: JSONValue = [
       "ID": .string(id),
       "Version": ["Index": .integer(object[at: "metadata.resourceVersion"].integer)],
@@ -38,12 +38,12 @@ extension SwarmResource {
     return JSONMergePatch.apply(fields, to: head)
   }
 
-  fileprivate func matches(_ key: String, _ value: String) -> Bool {
+  fileprivate func matchesFilter(_ key: String, _ value: String) -> Bool {
     switch key {
     case "id": return id.hasPrefix(value)
     case "name": return name.hasPrefix(value)
     case "label", "node.label":
-      let (label, expected) = value.cut(at: "=")
+      let (label, expected) = value.splitOnce(at: "=")
       return labels[label].map { expected == nil || $0 == expected } ?? false
     default: return Self.filters[key]?(self).lowercased() == value.lowercased()
     }
@@ -52,7 +52,7 @@ extension SwarmResource {
 
 extension Array where Element: SwarmResource {
   /// Finds a resource by its name, or else by the beginning of its ID.
-  public func find(_ noun: String, _ reference: String) throws(SwarmError) -> Element {
+  public func findByNameOrID(_ noun: String, _ reference: String) throws(SwarmError) -> Element {
     if let named = first(where: { $0.name == reference }) { return named }
     let found = filter { !reference.isEmpty && $0.id.hasPrefix(reference) }
     guard let only = found.first else { throw .notFound(noun: noun, name: reference) }
@@ -65,7 +65,7 @@ extension Array where Element: SwarmResource {
     let keys = ["id", "name", "label", "node.label"] + Element.filters.keys.sorted()
     var expected: [String: [String]] = [:]
     for filter in filters {
-      guard case (let key, let value?) = filter.cut(at: "="), keys.contains(key) else {
+      guard case (let key, let value?) = filter.splitOnce(at: "="), keys.contains(key) else {
         let form = "KEY=VALUE with one of the keys \(keys.joined(separator: ", "))"
         throw .invalid(what: "filter", value: filter, expected: form)
       }
@@ -73,7 +73,7 @@ extension Array where Element: SwarmResource {
     }
     return filter { resource in
       expected.allSatisfy { key, values in
-        let count = values.count { resource.matches(key, $0) }
+        let count = values.count { resource.matchesFilter(key, $0) }
         return key.hasSuffix("label") ? count == values.count : count > 0
       }
     }

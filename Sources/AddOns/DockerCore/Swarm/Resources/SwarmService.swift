@@ -19,7 +19,7 @@ public struct SwarmService: SwarmResource {
       throw .unreadableRecord(workload: "\(workload.namespace)/\(workload.name)")
     }
     object = workload
-    ports = networkServices.filter(written.owns).flatMap(PublishedPort.all(of:))
+    ports = networkServices.filter(written.owns).flatMap(PublishedPort.publishedPorts(of:))
     (spec, previous) = (written, SwarmServiceSpec(record: record[at: "previous"]))
     isReverted = Self.version(of: workload) != record[at: "template"].plainText
     if isReverted, let previous { (spec, self.previous) = (previous, written) }
@@ -35,32 +35,32 @@ public struct SwarmService: SwarmResource {
   public var labels: [String: String] { spec.labels }
   var mode: String { spec.isGlobal ? "global" : "replicated" }
 
-  var desiredCount: Int { count("spec.replicas", "status.desiredNumberScheduled") }
-  var readyCount: Int { count("status.readyReplicas", "status.numberReady") }
+  var desiredCount: Int { workloadCount("spec.replicas", "status.desiredNumberScheduled") }
+  var readyCount: Int { workloadCount("status.readyReplicas", "status.numberReady") }
 
   /// Whether all tasks have the newest template, and have been ready for long enough.
   var isRolledOut: Bool {
     let counts = [
-      count("status.replicas", "status.currentNumberScheduled"),
-      count("status.updatedReplicas", "status.updatedNumberScheduled"),
-      count("status.availableReplicas", "status.numberAvailable"),
+      workloadCount("status.replicas", "status.currentNumberScheduled"),
+      workloadCount("status.updatedReplicas", "status.updatedNumberScheduled"),
+      workloadCount("status.availableReplicas", "status.numberAvailable"),
     ]
     return object[at: "status.observedGeneration"] == object[at: "metadata.generation"]
       && counts.allSatisfy { $0 == desiredCount }
   }
 
-  private func count(_ ofDeployment: String, _ ofDaemonSet: String) -> Int {
+  private func workloadCount(_ ofDeployment: String, _ ofDaemonSet: String) -> Int {
     object[at: spec.isGlobal ? ofDaemonSet : ofDeployment].integer
   }
 
-  public static let columns: Listing.Columns = [
+  public static let columns: DockerTable.Columns = [
     "ID": "ID", "Name": "NAME", "Mode": "MODE", "Replicas": "REPLICAS", "Image": "IMAGE",
     "Ports": "PORTS",
   ]
 
   public static var filters: [String: (SwarmService) -> String] { ["mode": \.mode] }
 
-  public func row(now: WallTime) -> [String: String] {
+  public func tableRow(now: WallTime) -> [String: String] {
     let limit = spec.settings[at: "deploy.placement.max_replicas_per_node"].integer
     return [
       "ID": id, "Name": name, "Mode": mode,
@@ -77,7 +77,7 @@ public struct SwarmService: SwarmResource {
       "Limits": container[at: "resources.limits"].dockerResources,
       "Reservations": container[at: "resources.requests"].dockerResources,
     ]
-    return inspection(with: [
+    return inspectOutput(with: [
       "Spec": current, "PreviousSpec": previous?.inspection ?? .null,
       "Endpoint": ["Ports": .array(ports.map(\.inspection))],
       "UpdateStatus": previous == nil ? .null : ["State": .string(updateState)],

@@ -10,15 +10,15 @@ public struct SwarmTask: SwarmResource {
 
   /// Returns a service's tasks. Pods have no slots, so those of a replicated service are numbered
   /// by age, with terminating pods last.
-  public static func all(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
-    func rank(_ pod: JSONValue) -> (String, String, String) {
+  public static func tasks(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
+    func sortKey(_ pod: JSONValue) -> (String, String, String) {
       let metadata = pod[at: "metadata"]
       let (deleted, created) = (
         metadata[at: "deletionTimestamp"], metadata[at: "creationTimestamp"]
       )
       return (deleted.plainText, created.plainText, pod.name)
     }
-    return pods.filter(service.spec.owns).sorted { rank($0) < rank($1) }.enumerated().map {
+    return pods.filter(service.spec.owns).sorted { sortKey($0) < sortKey($1) }.enumerated().map {
       index, pod in
       let slot = service.spec.isGlobal ? pod[at: "spec.nodeName"].plainText : "\(index + 1)"
       return SwarmTask(object: pod, name: "\(service.name).\(slot)", labels: service.labels)
@@ -70,7 +70,7 @@ public struct SwarmTask: SwarmResource {
     return (name, changed.isNull ? createdAt : changed)
   }
 
-  public static let columns: Listing.Columns = [
+  public static let columns: DockerTable.Columns = [
     "ID": "ID", "Name": "NAME", "Image": "IMAGE", "Node": "NODE", "DesiredState": "DESIRED STATE",
     "CurrentState": "CURRENT STATE", "Error": "ERROR", "Ports": "PORTS",
   ]
@@ -79,14 +79,14 @@ public struct SwarmTask: SwarmResource {
     ["node": \.node, "desired-state": \.desiredState]
   }
 
-  public func row(now: WallTime) -> [String: String] {
+  public func tableRow(now: WallTime) -> [String: String] {
     let spec = object[at: "spec.containers"][0] ?? .null
     let ports = spec[at: "ports"].elements.compactMap(PublishedPort.init(ofContainer:))
     return [
       "ID": id, "Name": name, "Image": spec[at: "image"].plainText.withImageTag, "Node": node,
       "DesiredState": desiredState,
       "CurrentState": "\(state.name) \(state.since.age(at: now).lowercased())",
-      "Error": error.map { GoText.quoted($0) } ?? "",
+      "Error": error.map { GoStringFormatting.quoted($0) } ?? "",
       "Ports": ports.map(\.description).joined(separator: ","),
     ]
   }

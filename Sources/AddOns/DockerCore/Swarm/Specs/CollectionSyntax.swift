@@ -3,7 +3,7 @@ import JSON
 import KubeClientCore
 
 /// Specifies how a repeated flag's value becomes an entry of a list or mapping in a Compose file.
-enum CollectionSyntax {
+enum RepeatedFlagSyntax {
   case texts, assignments, hosts, networks, ports, mounts, files, preferences
 
   private static let synonyms = [
@@ -14,10 +14,10 @@ enum CollectionSyntax {
   ]
 
   func add(_ value: String, to collection: inout JSONValue) {
-    var entry = entry(value)
+    var entry = parseEntry(value)
     switch self {
     case .assignments, .hosts:
-      let (key, text) = value.cut(at: self == .hosts ? ":" : "=")
+      let (key, text) = value.splitOnce(at: self == .hosts ? ":" : "=")
       collection[key: key] = .string(text ?? "")
     case .networks:
       let name = entry[at: "name"].plainText
@@ -39,32 +39,32 @@ enum CollectionSyntax {
       collection = .array(collection.elements.filter { !matches($0) })
     }
     switch self {
-    case .assignments, .networks: collection[key: value.cut(at: "=").head] = .null
-    case .hosts: collection[key: value.cut(at: ":").head] = .null
+    case .assignments, .networks: collection[key: value.splitOnce(at: "=").head] = .null
+    case .hosts: collection[key: value.splitOnce(at: ":").head] = .null
     case .texts:
       drop { $0.plainText.replacing(bytes: " ", with: "") == value.replacing(bytes: " ", with: "") }
-    case .preferences: drop { $0 == entry(value) }
+    case .preferences: drop { $0 == parseEntry(value) }
     case .mounts: drop { $0[at: "target"].plainText == value }
     case .files: drop { $0[at: "source"].plainText == value }
-    case .ports: drop { Self.target(ofPort: $0) == Self.target(ofPort: entry(value)) }
+    case .ports: drop { Self.targetAndProtocol(ofPort: $0) == Self.targetAndProtocol(ofPort: parseEntry(value)) }
     }
   }
 
   /// Reads `KEY=VALUE,KEY=VALUE`, or the short form. The compose model checks the keys.
-  private func entry(_ value: String) -> JSONValue {
+  private func parseEntry(_ value: String) -> JSONValue {
     guard self != .texts, value.contains(byte: "=") else {
       let key = [Self.files: "source", .networks: "name"][self]
       return key.map { [$0: .string(value)] } ?? .string(value)
     }
     var entry: JSONValue = [:]
-    for (key, text) in value.split(byte: ",").map({ $0.cut(at: "=") }) {
+    for (key, text) in value.split(byte: ",").map({ $0.splitOnce(at: "=") }) {
       entry[at: Self.synonyms[key] ?? key] = .string(text ?? "true")
     }
     return entry
   }
 
-  private static func target(ofPort port: JSONValue) -> [String] {
-    guard let (numbers, transport) = port.string?.cut(at: "/") else {
+  private static func targetAndProtocol(ofPort port: JSONValue) -> [String] {
+    guard let (numbers, transport) = port.string?.splitOnce(at: "/") else {
       return [port[at: "target"].plainText, port[at: "protocol"].string ?? "tcp"]
     }
     return [String(numbers.split(byte: ":").last ?? ""), transport ?? "tcp"]

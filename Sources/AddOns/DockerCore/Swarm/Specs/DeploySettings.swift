@@ -23,17 +23,17 @@ struct DeploySettings {
     placement = try SwarmPlacement(deploy?["placement"])
     update = try UpdatePolicy(deploy?["update_config"])
     rollback = try UpdatePolicy(deploy?["rollback_config"] ?? deploy?["update_config"])
-    let endpointMode = try deploy?["endpoint_mode"]?.choice(of: "vip", "dnsrr")
+    let endpointMode = try deploy?["endpoint_mode"]?.readChoice(of: "vip", "dnsrr")
     let named = service.exposed + (endpointMode == "vip" ? service.ports : [])
     hasVirtualIP = endpointMode != "dnsrr" && !named.isEmpty
     findings = (placement.findings + update.findings + rollback.findings).distinct(by: \.self)
     if let mode = deploy?["mode"] { try checkMode(mode, of: service) }
-    try checkRestarts(deploy?["restart_policy"])
+    try checkRestartPolicy(deploy?["restart_policy"])
     for port in try service.field["ports"]?.list() ?? [] {
-      guard try port["mode"]?.choice(of: "ingress", "host") != "host",
+      guard try port["mode"]?.readChoice(of: "ingress", "host") != "host",
         let address = port["host_ip"], address.json != "0.0.0.0"
       else { continue }
-      throw port.unsupported(
+      throw port.unsupportedError(
         "a host IP on a port that is published on all nodes; remove the IP or set `mode: host`")
     }
     let texts =
@@ -44,21 +44,21 @@ struct DeploySettings {
   }
 
   private func checkMode(_ mode: ComposeField, of service: Service) throws(ComposeFinding) {
-    if try mode.text().hasSuffix("-job") { throw mode.unsupported(Self.jobAdvice) }
-    guard try mode.choice(of: "replicated", "global") == "global" else { return }
+    if try mode.text().hasSuffix("-job") { throw mode.unsupportedError(Self.jobAdvice) }
+    guard try mode.readChoice(of: "replicated", "global") == "global" else { return }
     if let replicas = service.field["deploy"]?["replicas"] {
       throw replicas.error("can only be used with replicated mode, but this service is global")
     }
     if let mount = service.mounts.first(where: { $0.volume != nil }) {
-      throw mode.unsupported(
+      throw mode.unsupportedError(
         "a named volume in a global service (`mode: global`); use a bind mount for \(mount.target)")
     }
   }
 
-  private mutating func checkRestarts(_ policy: ComposeField?) throws(ComposeFinding) {
+  private mutating func checkRestartPolicy(_ policy: ComposeField?) throws(ComposeFinding) {
     if let condition = policy?["condition"] {
-      switch try condition.choice(of: "any", "on-failure", "none") {
-      case "none": throw condition.unsupported(Self.jobAdvice)
+      switch try condition.readChoice(of: "any", "on-failure", "none") {
+      case "none": throw condition.unsupportedError(Self.jobAdvice)
       case "on-failure":
         findings.append(
           condition.warning("treated as `any`: tasks are also restarted after exit code 0"))
@@ -73,8 +73,8 @@ struct DeploySettings {
 }
 
 extension ComposeField {
-  func choice(of words: String...) throws(ComposeFinding) -> String {
-    guard words.contains(try text()) else { throw expected(words.joined(separator: " or ")) }
+  func readChoice(of words: String...) throws(ComposeFinding) -> String {
+    guard words.contains(try text()) else { throw unexpectedValueError(words.joined(separator: " or ")) }
     return try text()
   }
 }

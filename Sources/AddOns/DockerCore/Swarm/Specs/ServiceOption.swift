@@ -5,23 +5,23 @@ struct ServiceOption {
   let flag: String
   let letter: Character?
   let path: String
-  let shape: Shape
+  let shape: ValueKind
   let help: String
 
-  enum Shape: Equatable {
+  enum ValueKind: Equatable {
     case text, boolean
     /// `create` repeats such a flag, and `update` has it with `-add` and `-rm`.
-    case collection(CollectionSyntax)
+    case collection(RepeatedFlagSyntax)
   }
 
   init(
-    _ flag: String, _ letter: Character? = nil, at path: String, _ shape: Shape = .text,
+    _ flag: String, _ letter: Character? = nil, at path: String, _ shape: ValueKind = .text,
     help: String
   ) {
     (self.flag, self.letter, self.path, self.shape, self.help) = (flag, letter, path, shape, help)
   }
 
-  static let all = container + health + deployment + policy("update") + policy("rollback")
+  static let all = container + health + deployment + policyOptions("update") + policyOptions("rollback")
 
   private static let ignored = "ignored; accepted for Docker compatibility"
 
@@ -161,7 +161,7 @@ struct ServiceOption {
     Self("restart-window", at: "deploy.restart_policy.window", help: Self.ignored),
   ]
 
-  private static func policy(_ verb: String) -> [ServiceOption] {
+  private static func policyOptions(_ verb: String) -> [ServiceOption] {
     let keys: KeyValuePairs<String, String> = [
       "parallelism":
         "number of tasks to replace at a time during the \(verb), or 0 for all (default 1)",

@@ -7,7 +7,7 @@ public struct Stack: Sendable {
   public let name: String
   public private(set) var specs: [SwarmServiceSpec] = []
   /// The secrets and configs that are not external.
-  public private(set) var files: [SwarmFile] = []
+  public private(set) var files: [SwarmSecretOrConfig] = []
   public private(set) var findings: [ComposeFinding]
 
   /// The service keys that Docker Swarm also ignores.
@@ -18,9 +18,9 @@ public struct Stack: Sendable {
   /// `contents` has the data of the secrets and configs that are not external. Without
   /// `resolvesImages`, a node does not pull images that it already has.
   public init(
-    _ name: String, project: Project, contents: [FileObject: Bytes], resolvesImages: Bool = true
+    _ name: String, project: Project, contents: [FileObjectReference: Bytes], resolvesImages: Bool = true
   ) throws {
-    try name.checkAsName(of: "stack")
+    try name.validateAsName(of: "stack")
     guard project.name != SwarmMetadata.defaultNamespace else {
       throw SwarmError.foreignNamespace(project.name)
     }
@@ -29,7 +29,7 @@ public struct Stack: Sendable {
     for service in project.services {
       findings += try DeploySettings(service).findings
       findings += service.singleNodeFields.map {
-        $0.unsupported("the services of a stack can run on different nodes; use `keelson compose`")
+        $0.unsupportedError("the services of a stack can run on different nodes; use `keelson compose`")
       }
       var spec = SwarmServiceSpec(stack: name, key: service.name, settings: service.field.json)
       for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
@@ -39,8 +39,8 @@ public struct Stack: Sendable {
       for section in ["networks", "volumes"] {
         spec.definitions[key: section] = project.document[section]?.json ?? .null
       }
-      for kind in SwarmFile.Kind.allCases {
-        spec.settings[key: kind.section] = .array(try mounts(kind, of: service, contents: contents))
+      for kind in SwarmSecretOrConfig.Kind.allCases {
+        spec.settings[key: kind.section] = .array(try registerFileMounts(kind, of: service, contents: contents))
       }
       if !resolvesImages { spec.settings[at: "pull_policy"] = "missing" }
       specs.append(spec)
@@ -51,8 +51,8 @@ public struct Stack: Sendable {
 
   /// Returns the service's entries with their swarm-wide names, and adds the non-external ones to
   /// `files`.
-  private mutating func mounts(
-    _ kind: SwarmFile.Kind, of service: Service, contents: [FileObject: Bytes]
+  private mutating func registerFileMounts(
+    _ kind: SwarmSecretOrConfig.Kind, of service: Service, contents: [FileObjectReference: Bytes]
   ) throws -> [JSONValue] {
     let mounts = service.files.filter { $0.object.kind == kind.objectKind }
     return try zip(service.field.json[at: kind.section].elements, mounts).map { entry, mount in
@@ -60,7 +60,7 @@ public struct Stack: Sendable {
       let source = try mount.definition["name"]?.text() ?? prefix + mount.definition.name
       if !mount.isExternal, let content = contents[mount.object] {
         let labels = ["\(SwarmMetadata.stack)=\(name)"]
-        files.append(try SwarmFile(kind, name: source, labels: labels, content: content))
+        files.append(try SwarmSecretOrConfig(kind, name: source, labels: labels, content: content))
       }
       return JSONMergePatch.apply(
         ["source": .string(source), "target": .string(mount.target)], to: entry)

@@ -23,13 +23,13 @@ struct SwarmPlacement {
     }
     for preference in try field?["preferences"]?.list() ?? [] {
       guard let label = Constraint.label(for: try preference["spread"]?.text() ?? "") else {
-        throw preference.expected("spread: node.labels.KEY")
+        throw preference.unexpectedValueError("spread: node.labels.KEY")
       }
       spreadLabels.append(label)
     }
   }
 
-  func isPossible(among nodes: [SwarmNode]) -> Bool {
+  func isSatisfiable(among nodes: [SwarmNode]) -> Bool {
     let requirements = constraints.map { $0.requirement(among: nodes) }
     return nodes.contains { node in
       node.availability == .active && requirements.allSatisfy { $0.isSatisfied(by: node) }
@@ -40,7 +40,7 @@ struct SwarmPlacement {
   /// pods.
   func apply(to pod: inout JSONValue, selector: JSONValue, nodes: [SwarmNode]) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
-    let undrained = Requirement(label: SwarmMetadata.drained, value: nil, mustMatch: false)
+    let undrained = NodeLabelRequirement(label: SwarmMetadata.drained, value: nil, mustMatch: false)
     let expressions = ([undrained] + constraints.map { $0.requirement(among: nodes) }).map(
       \.expression)
     pod[at: "affinity.nodeAffinity.\(required).nodeSelectorTerms"] = [
@@ -83,21 +83,21 @@ private struct Constraint {
     let text = try field.text().filter { !$0.isWhitespace }
     isEqual = !text.contains("!=")
     let sides = text.split(separator: isEqual ? "==" : "!=").map(String.init)
-    guard sides.count == 2 else { throw field.expected("ATTRIBUTE==VALUE or ATTRIBUTE!=VALUE") }
+    guard sides.count == 2 else { throw field.unexpectedValueError("ATTRIBUTE==VALUE or ATTRIBUTE!=VALUE") }
     attribute = sides[0]
     value = attribute.contains(".labels.") ? sides[1] : sides[1].lowercased()
     if attribute == "node.role" {
       guard ["manager", "worker"].contains(value) else {
-        throw field.expected("`manager` or `worker` as the value of node.role")
+        throw field.unexpectedValueError("`manager` or `worker` as the value of node.role")
       }
     } else if Self.label(for: attribute) == nil {
-      throw field.expected(
+      throw field.unexpectedValueError(
         "a constraint on node.id, node.hostname, node.role, node.platform.os, "
           + "node.platform.arch or node.labels.KEY")
     }
   }
 
-  func requirement(among nodes: [SwarmNode]) -> Requirement {
+  func requirement(among nodes: [SwarmNode]) -> NodeLabelRequirement {
     guard let label = Self.label(for: attribute) else { return roleRequirement(among: nodes) }
     let translated: String? =
       switch attribute {
@@ -105,24 +105,24 @@ private struct Constraint {
       case "node.platform.arch": ["x86_64": "amd64", "aarch64": "arm64"][value]
       default: nil
       }
-    return Requirement(label: label, value: translated ?? value, mustMatch: isEqual)
+    return NodeLabelRequirement(label: label, value: translated ?? value, mustMatch: isEqual)
   }
 
-  private func roleRequirement(among nodes: [SwarmNode]) -> Requirement {
+  private func roleRequirement(among nodes: [SwarmNode]) -> NodeLabelRequirement {
     let wantsManager = isEqual == (value == "manager")
     let label = SwarmNode.controlLabel
     if let actingManager = nodes.first(where: {
       $0.isManager && $0.object.objectLabels[label] == nil
     }) {
-      return Requirement(
+      return NodeLabelRequirement(
         label: SwarmNode.nameLabel, value: actingManager.name, mustMatch: wantsManager)
     }
-    return Requirement(label: label, value: nil, mustMatch: wantsManager)
+    return NodeLabelRequirement(label: label, value: nil, mustMatch: wantsManager)
   }
 }
 
 /// A label that a Node must have, or must not have.
-private struct Requirement {
+private struct NodeLabelRequirement {
   let label: String
   /// The required value, or nil for any value.
   let value: String?

@@ -32,18 +32,18 @@ extension SwarmServiceSpec {
 
   /// Creates a service that belongs to no stack.
   public init(name: String, image: String, command: [String]) throws(SwarmError) {
-    try name.checkAsName(of: "service")
+    try name.validateAsName(of: "service")
     self.init(
       stack: nil, key: name,
-      settings: .omittingEmpty(["image": .string(image), "command": .texts(command)]))
+      settings: .omittingEmpty(["image": .string(image), "command": .stringArray(command)]))
   }
 
   /// Sets variables from lines of `KEY=VALUE`. A key alone takes its value from `environment`.
   public mutating func setVariables(_ lines: [String], environment: [String: String]) {
     for line in lines.map({ $0.drop { $0.isWhitespace || $0 == "\u{FEFF}" } }) {
       guard !line.isEmpty, !line.hasPrefix("#") else { continue }
-      let (key, value) = line.cut(at: "=")
-      settings[at: "environment"][key: key] = .text(value ?? environment[key])
+      let (key, value) = line.splitOnce(at: "=")
+      settings[at: "environment"][key: key] = .optionalString(value ?? environment[key])
     }
   }
 
@@ -52,8 +52,8 @@ extension SwarmServiceSpec {
     throws(ComposeFinding)
     -> [ComposeFinding]
   {
-    func given(_ flags: String...) -> [String] {
-      flags.filter(values.isGiven).flatMap(values.repeated)
+    func givenValues(_ flags: String...) -> [String] {
+      flags.filter(values.isGiven).flatMap(values.repeatedValues)
     }
     if values.isGiven("image") { settings[at: "image"] = .string(values.text("image")) }
     if values.isGiven("args") { settings[at: "command"] = .string(values.text("args")) }
@@ -63,21 +63,21 @@ extension SwarmServiceSpec {
     for option in ServiceOption.all {
       let (flag, path) = (option.flag, option.path)
       if case .collection(let syntax) = option.shape {
-        for value in given(flag + "-rm") { syntax.remove(value, from: &settings[at: path]) }
-        for value in given(flag, flag + "-add") { syntax.add(value, to: &settings[at: path]) }
+        for value in givenValues(flag + "-rm") { syntax.remove(value, from: &settings[at: path]) }
+        for value in givenValues(flag, flag + "-add") { syntax.add(value, to: &settings[at: path]) }
       } else if values.isGiven(flag) {
         settings[at: path] =
           option.shape == .text ? .string(values.text(flag)) : .bool(values.boolean(flag))
       }
     }
-    setVariables(given("env", "env-add"), environment: environment)
+    setVariables(givenValues("env", "env-add"), environment: environment)
     for (verb, opposite) in [("drop", "add"), ("add", "drop")] {
-      for capability in given("cap-" + verb) {
-        CollectionSyntax.texts.add(capability, to: &settings[at: "cap_" + verb])
-        CollectionSyntax.texts.remove(capability, from: &settings[at: "cap_" + opposite])
+      for capability in givenValues("cap-" + verb) {
+        RepeatedFlagSyntax.texts.add(capability, to: &settings[at: "cap_" + verb])
+        RepeatedFlagSyntax.texts.remove(capability, from: &settings[at: "cap_" + opposite])
       }
     }
-    let project = try project()
+    let project = try singleServiceProject()
     // Convert the short port syntax to the long syntax.
     settings = project.services[0].field.json
     return try project.findings + DeploySettings(project.services[0]).findings

@@ -19,7 +19,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
   public var forcedCount = 0
 
   public var name: String { stack.map { "\($0)_\(key)" } ?? key }
-  public var namespace: String { stack.map(ObjectName.label) ?? SwarmMetadata.defaultNamespace }
+  public var namespace: String { stack.map(KubernetesNames.dnsLabel) ?? SwarmMetadata.defaultNamespace }
   public var isGlobal: Bool { settings[at: "deploy.mode"] == "global" }
 
   public var rollsBackOnFailure: Bool {
@@ -39,23 +39,23 @@ public struct SwarmServiceSpec: Hashable, Sendable {
 
   public var workload: ObjectAddress {
     let kind = isGlobal ? "DaemonSet" : "Deployment"
-    return ObjectAddress("apps/v1", kind, namespace: namespace, name: ObjectName.label(key))
+    return ObjectAddress("apps/v1", kind, namespace: namespace, name: KubernetesNames.dnsLabel(key))
   }
 
   /// The label selector for the service's pods and other objects in its namespace.
-  public var selector: String { "\(ComposeMetadata.service)=\(ObjectName.label(key))" }
+  public var selector: String { "\(ComposeMetadata.service)=\(KubernetesNames.dnsLabel(key))" }
 
   func owns(_ object: JSONValue) -> Bool {
     object.namespace == namespace
-      && object.objectLabels[ComposeMetadata.service] == ObjectName.label(key)
+      && object.objectLabels[ComposeMetadata.service] == KubernetesNames.dnsLabel(key)
   }
 
-  public func files(_ kind: SwarmFile.Kind) -> [String] {
+  public func fileNames(_ kind: SwarmSecretOrConfig.Kind) -> [String] {
     settings[at: kind.section].elements.map { $0[at: "source"].plainText }
   }
 
   /// Returns a project with only this service and the declarations that it uses.
-  func project() throws(ComposeFinding) -> Project {
+  func singleServiceProject() throws(ComposeFinding) -> Project {
     var document: JSONValue = ["name": .string(namespace), "services": [key: settings]]
     let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
     for name in volumes.compactMap({ $0[at: "source"].string }) {
@@ -64,8 +64,8 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     for name in settings[at: "networks"].entries.keys.sorted() + ["default"] {
       document[at: "networks"][key: name] = definitions[at: "networks"][name] ?? [:]
     }
-    for kind in SwarmFile.Kind.allCases {
-      for name in files(kind) {
+    for kind in SwarmSecretOrConfig.Kind.allCases {
+      for name in fileNames(kind) {
         let copy = copies[at: kind.section][key: name]
         document[at: kind.section][key: name] = ["external": true, "name": copy]
       }
@@ -97,7 +97,7 @@ extension SwarmServiceSpec {
 
   var record: JSONValue {
     [
-      "stack": .text(stack), "key": .string(key), "settings": settings, "definitions": definitions,
+      "stack": .optionalString(stack), "key": .string(key), "settings": settings, "definitions": definitions,
       "copies": copies, "forced": .integer(forcedCount),
     ]
   }

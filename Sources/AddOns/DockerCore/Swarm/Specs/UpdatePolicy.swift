@@ -17,11 +17,11 @@ struct UpdatePolicy {
   init(_ field: ComposeField?) throws(ComposeFinding) {
     findings = field.map(Self.schema.findings(in:)) ?? []
     parallelism = try field?["parallelism"]?.integer() ?? 1
-    startsFirst = try field?["order"]?.choice(of: "stop-first", "start-first") == "start-first"
+    startsFirst = try field?["order"]?.readChoice(of: "stop-first", "start-first") == "start-first"
     // Without a health check, even a task that crashes immediately is briefly ready.
     readySeconds = max(try field?["delay"]?.seconds() ?? 0, try field?["monitor"]?.seconds() ?? 2)
     if let action = field?["failure_action"],
-      try action.choice(of: "pause", "rollback", "continue") == "continue"
+      try action.readChoice(of: "pause", "rollback", "continue") == "continue"
     {
       findings.append(
         action.warning("`continue` has no effect: the update pauses until the failed task is ready")

@@ -19,11 +19,11 @@ extension MarathonCall {
     switch (method, route.verb, route.argument) {
     case ("GET", nil, _):
       return MarathonResponse([
-        "app": report.app(app, embedding: request.embedded.union(["failures"]))
+        "app": report.appJSON(app, embedding: request.embedded.union(["failures"]))
       ])
     case ("DELETE", nil, _):
       var draft = history.draft(at: now)
-      draft.remove(app.id)
+      draft.removeAppOrGroup(app.id)
       return try deploy(draft)
     case ("POST", "restart", nil):
       var draft = history.draft(at: now)
@@ -31,7 +31,7 @@ extension MarathonCall {
       return try deploy(draft)
     case ("GET", "versions", nil):
       return MarathonResponse([
-        "versions": .array(history.versions(ofApp: app.id).map { .time($0.version) })
+        "versions": .array(history.versions(ofApp: app.id).map { .marathonTimestamp($0.version) })
       ])
     case ("GET", "versions", let version?):
       return MarathonResponse(try history.app(app.id, at: version).json)
@@ -44,54 +44,54 @@ extension MarathonCall {
 
   private func listApps(within group: PathID) throws(MarathonError) -> MarathonResponse {
     let selector = try MarathonLabelSelector(request.query["label"] ?? "")
-    func has(_ name: String, _ app: App) -> Bool {
+    func matchesQueryParameter(_ name: String, _ app: App) -> Bool {
       guard let part = request.query[name]?.lowercased(), !part.isEmpty else { return true }
       return app.definition.json[name]?.string?.lowercased().contains(part) == true
     }
     let apps = view.tree.apps(within: group).filter {
-      has("id", $0) && has("cmd", $0) && selector.matches($0.definition.json["labels"] ?? [:])
+      matchesQueryParameter("id", $0) && matchesQueryParameter("cmd", $0) && selector.matches($0.definition.json["labels"] ?? [:])
     }
     return MarathonResponse([
-      "apps": .array(apps.map { report.app($0, embedding: request.embedded) })
+      "apps": .array(apps.map { report.appJSON($0, embedding: request.embedded) })
     ])
   }
 
   private func createApp() throws(MarathonError) -> MarathonResponse {
-    let body = try request.object()
-    let id = try Draft.id(of: MarathonField(body), within: .root)
+    let body = try request.parseObjectBody()
+    let id = try AppTreeDraft.id(of: MarathonField(body), within: .root)
     guard view.tree.apps[id] == nil else {
       throw MarathonError(.conflict, "An app with id [\(id)] already exists.")
     }
     var draft = history.draft(at: now)
     try draft.putApp(id, body, isPartial: false)
     var response = try deploy(draft, creating: "/v2/apps\(id)")
-    response.json = report.app(try draft.tree.app(id), embedding: ["tasks"])
+    response.json = report.appJSON(try draft.tree.app(id), embedding: ["tasks"])
       .replacing(["deployments": [["id": response.json["deploymentId"] ?? .null]]])
     return response
   }
 
   private func updateApp(_ id: PathID) throws(MarathonError) -> MarathonResponse {
     var draft = history.draft(at: now)
-    try update(id, by: MarathonField(request.object()), in: &draft)
+    try updateApp(id, by: MarathonField(request.parseObjectBody()), in: &draft)
     return try deploy(draft, creating: view.tree.apps[id] == nil ? "/v2/apps\(id)" : nil)
   }
 
   private func updateApps() throws(MarathonError) -> MarathonResponse {
-    let list = MarathonField(try request.json())
+    let list = MarathonField(try request.parseBody())
     var draft = history.draft(at: now)
-    for (id, app) in try Draft.members(list, of: .root) { try update(id, by: app, in: &draft) }
-    try list.finish()
+    for (id, app) in try AppTreeDraft.parseMembers(list, of: .root) { try updateApp(id, by: app, in: &draft) }
+    try list.throwIfInvalid()
     return try deploy(draft)
   }
 
-  private func update(_ id: PathID, by body: MarathonField, in draft: inout Draft)
+  private func updateApp(_ id: PathID, by body: MarathonField, in draft: inout AppTreeDraft)
     throws(MarathonError)
   {
     if let version = body.value.rollbackVersion {
       return try draft.insert(history.app(id, at: version))
     }
     if method == "PATCH" { _ = try view.tree.app(id) }
-    let isPartial = method == "PATCH" || request.flag("partialUpdate") != false
+    let isPartial = method == "PATCH" || request.booleanParameter("partialUpdate") != false
     try draft.putApp(id, body.value, isPartial: isPartial, at: body.path)
   }
 }

@@ -6,19 +6,19 @@ import KubeClientCore
 extension MarathonCall {
   /// Turns a draft into a deployment. With a `location`, the response is 201 Created.
   func deploy(
-    _ draft: Draft, creating location: String? = nil, killing tasks: [AppTask] = [],
+    _ draft: AppTreeDraft, creating location: String? = nil, killing tasks: [AppTask] = [],
     undoing undone: Deployment? = nil
   ) throws(MarathonError) -> MarathonResponse {
     var deployment = try Deployment(number: history.nextNumber, of: draft)
-    let dryRuns = try objects(of: deployment).map(\.write)
-    if request.flag("dryRun") == true {
+    let dryRuns = try objectsToWrite(of: deployment).map(\.write)
+    if request.booleanParameter("dryRun") == true {
       var response = MarathonResponse(["steps": .array(deployment.stepsJSON)])
       response.dryRuns = dryRuns
       return response
     }
     deployment.caller = request.caller
     deployment.kills = tasks.map(\.pod.name)
-    deployment.cancels = if let undone { [undone.id] } else { try overridden(by: deployment) }
+    deployment.cancels = if let undone { [undone.id] } else { try overriddenDeploymentIDs(by: deployment) }
     let creation = deployment.createWrite
     guard creation.body.text().utf8.count <= MarathonLimits.deploymentBytesMax else {
       throw MarathonError(
@@ -26,7 +26,7 @@ extension MarathonCall {
         "a request can change at most 1 MiB of app definitions; split it into several requests")
     }
     var response = MarathonResponse(
-      ["deploymentId": .string(deployment.id), "version": .time(deployment.version)],
+      ["deploymentId": .string(deployment.id), "version": .marathonTimestamp(deployment.version)],
       status: location == nil ? .ok : .created, writes: [creation])
     response.dryRuns = dryRuns
     response.fields.append("marathon-deployment-id", Bytes(deployment.id))
@@ -38,25 +38,25 @@ extension MarathonCall {
   /// cancelled, and its change remains.
   func cancelDeployment(_ id: String) throws(MarathonError) -> MarathonResponse {
     guard var deployment = history.running.first(where: { $0.id == id }) else {
-      throw .unknown("Deployment", id)
+      throw .notFound("Deployment", id)
     }
-    if request.flag("force") == true {
+    if request.booleanParameter("force") == true {
       deployment.phase = .cancelled
       return MarathonResponse(
         .null, status: StatusCode(rawValue: 202), writes: view.statusWrites(deployment))
     }
     var draft = history.draft(at: now)
     let changed = deployment.changedIDs
-    try draft.restore(from: history.through(deployment.number - 1).tree) { changed.contains($0) }
+    try draft.restore(from: history.historyUpToDeployment(deployment.number - 1).tree) { changed.contains($0) }
     return try deploy(draft, undoing: deployment)
   }
 
   /// Returns the IDs of the running deployments that affect any of the same apps. Throws if there
   /// are any, unless the call is forced.
-  private func overridden(by deployment: Deployment) throws(MarathonError) -> [String] {
+  private func overriddenDeploymentIDs(by deployment: Deployment) throws(MarathonError) -> [String] {
     let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
       \.id)
-    guard ids.isEmpty || request.flag("force") == true else {
+    guard ids.isEmpty || request.booleanParameter("force") == true else {
       throw MarathonError(
         .conflict, "App is locked by one or more deployments. Wait, or add ?force=true.",
         extraFields: ["deployments": .array(ids.map { ["id": .string($0)] })])
@@ -66,9 +66,9 @@ extension MarathonCall {
 
   /// Returns the objects that the deployment will write. Throws if an app ID is reserved or
   /// conflicts with another object.
-  private func objects(of deployment: Deployment) throws(MarathonError) -> [AppWorkload.Object] {
+  private func objectsToWrite(of deployment: Deployment) throws(MarathonError) -> [AppWorkload.DesiredObject] {
     var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
-    var objects: [AppWorkload.Object] = []
+    var objects: [AppWorkload.DesiredObject] = []
     for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {
       if let verb = try MarathonRoute(
         app.id.segments.map(String.init), verbs: MarathonRoute.appVerbs
@@ -82,7 +82,7 @@ extension MarathonCall {
         )
       }
       for object in AppWorkload(app, defaultImage: view.defaultImage).objects {
-        if let stored = view.stored(object), stored.appID != app.id {
+        if let stored = view.storedObject(object), stored.appID != app.id {
           throw MarathonError(
             .conflict, "\(object.address) already exists and does not belong to app \(app.id)")
         }

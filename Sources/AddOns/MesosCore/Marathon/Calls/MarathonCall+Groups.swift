@@ -9,27 +9,27 @@ extension MarathonCall {
     case ("GET", nil, _):
       try view.tree.requireGroup(id)
       return MarathonResponse(
-        report.group(id, in: history) { report.app($0, embedding: request.embedded) })
+        report.groupJSON(id, in: history) { report.appJSON($0, embedding: request.embedded) })
     case ("POST", nil, _): return try createGroup(in: id)
     case ("PUT", nil, _): return try updateGroup(at: id)
     case ("DELETE", nil, _):
       try view.tree.requireGroup(id)
       var draft = history.draft(at: now)
-      draft.remove(id)
+      draft.removeAppOrGroup(id)
       return try deploy(draft)
     case ("GET", "versions", nil):
       try view.tree.requireGroup(id)
-      return MarathonResponse(.array(history.groupVersions()[id, default: []].map(JSONValue.time)))
+      return MarathonResponse(.array(history.groupVersions()[id, default: []].map(JSONValue.marathonTimestamp)))
     case ("GET", "versions", let version?):
       return MarathonResponse(
-        report.group(id, in: try history.ofGroup(id, at: version), describing: \.json))
-    case ("PUT", "versions", let version?): return try rollBack(id, to: version)
+        report.groupJSON(id, in: try history.groupHistory(id, at: version), describing: \.json))
+    case ("PUT", "versions", let version?): return try rollBackGroup(id, to: version)
     default: throw notFoundError
     }
   }
 
   private func createGroup(in base: PathID) throws(MarathonError) -> MarathonResponse {
-    let body = try request.object()
+    let body = try request.parseObjectBody()
     let id = try groupID(of: body, at: base)
     guard view.tree.groups[id] == nil || view.tree.apps(within: id).isEmpty else {
       throw MarathonError(
@@ -41,13 +41,13 @@ extension MarathonCall {
   }
 
   private func updateGroup(at base: PathID) throws(MarathonError) -> MarathonResponse {
-    let body = MarathonField(try request.object())
+    let body = MarathonField(try request.parseObjectBody())
     let id = try groupID(of: body.value, at: base)
-    if let version = body.value.rollbackVersion { return try rollBack(id, to: version) }
+    if let version = body.value.rollbackVersion { return try rollBackGroup(id, to: version) }
     var draft = history.draft(at: now)
-    if let factor = body["scaleBy"].real(upTo: MarathonLimits.instancesMax) {
-      body.allow("id")
-      try body.finish()
+    if let factor = body["scaleBy"].double(upTo: MarathonLimits.instancesMax) {
+      body.allowMembers("id")
+      try body.throwIfInvalid()
       try view.tree.requireGroup(id)
       for app in view.tree.apps(within: id) {
         try draft.scale(app.id, to: Int((Double(app.definition.instances) * factor).rounded(.up)))
@@ -58,10 +58,10 @@ extension MarathonCall {
     return try deploy(draft)
   }
 
-  private func rollBack(_ id: PathID, to version: String) throws(MarathonError) -> MarathonResponse
+  private func rollBackGroup(_ id: PathID, to version: String) throws(MarathonError) -> MarathonResponse
   {
     var draft = history.draft(at: now)
-    try draft.restore(from: history.ofGroup(id, at: version).tree, where: id.contains)
+    try draft.restore(from: history.groupHistory(id, at: version).tree, where: id.contains)
     return try deploy(draft)
   }
 
@@ -71,6 +71,6 @@ extension MarathonCall {
     if let text = id.string, [PathID(text), PathID(text, in: base.parent)].contains(base) {
       return base
     }
-    return try Draft.id(of: MarathonField(body), within: base)
+    return try AppTreeDraft.id(of: MarathonField(body), within: base)
   }
 }

@@ -12,7 +12,7 @@ struct MarathonCall {
 
   var method: String { request.caller.method }
   var history: DeploymentHistory { view.history }
-  var report: MarathonReport { MarathonReport(view: view, now: now) }
+  var report: MarathonJSONRenderer { MarathonJSONRenderer(view: view, now: now) }
 
   var notFoundError: MarathonError {
     MarathonError(
@@ -33,7 +33,7 @@ struct MarathonCall {
     case ("DELETE", "v2/deployments", 1): return try cancelDeployment(rest[0])
     case ("GET", "v2/queue", 0): return MarathonResponse(["queue": .array(report.queue)])
     case ("DELETE", "v2/queue", _) where rest.last == "delay":
-      return try resetDelay(of: MarathonRoute(rest.dropLast(), verbs: []).id)
+      return try resetLaunchDelay(of: MarathonRoute(rest.dropLast(), verbs: []).id)
     case ("GET", "v2/info", 0): return MarathonResponse(info)
     case ("GET", "v2/leader", 0): return MarathonResponse(["leader": .string(request.authority)])
     case ("GET", "metrics", 0): return MarathonResponse(metrics)

@@ -3,9 +3,9 @@ import JSON
 
 /// The selector in the query parameter `label`, such as `tier==web, zone in (a, b), canary`.
 struct MarathonLabelSelector {
-  private var terms: [Term] = []
+  private var terms: [LabelRequirement] = []
 
-  private struct Term {
+  private struct LabelRequirement {
     let key: String
     /// The label must exist. Its value must be one of these or, with `isNegated`, none of them.
     var values: [String] = []
@@ -22,7 +22,7 @@ struct MarathonLabelSelector {
   init(_ text: String) throws(MarathonError) {
     var rest = Self.tokens(in: text)[...]
     while !rest.isEmpty {
-      guard let term = Self.term(from: &rest), rest.isEmpty || rest.popFirst() == .sign(",") else {
+      guard let term = Self.parseRequirement(from: &rest), rest.isEmpty || rest.popFirst() == .sign(",") else {
         throw MarathonError(
           .badRequest,
           "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j"
@@ -38,18 +38,18 @@ struct MarathonLabelSelector {
     }
   }
 
-  private static func term(from rest: inout ArraySlice<Token>) -> Term? {
+  private static func parseRequirement(from rest: inout ArraySlice<Token>) -> LabelRequirement? {
     guard let key = rest.popFirst()?.word else { return nil }
-    guard rest.first != .sign(","), let relation = rest.popFirst() else { return Term(key: key) }
+    guard rest.first != .sign(","), let relation = rest.popFirst() else { return LabelRequirement(key: key) }
     switch (relation, rest.popFirst()) {
     case (.sign("="), .sign("=")), (.sign("!"), .sign("=")):
       return rest.popFirst()?.word.map {
-        Term(key: key, values: [$0], isNegated: relation == .sign("!"))
+        LabelRequirement(key: key, values: [$0], isNegated: relation == .sign("!"))
       }
     case (.word("in"), .sign("(")), (.word("notin"), .sign("(")):
       guard let end = rest.firstIndex(of: .sign(")")) else { return nil }
       defer { rest = rest[(end + 1)...] }
-      return Term(
+      return LabelRequirement(
         key: key, values: rest[..<end].compactMap(\.word), isNegated: relation == .word("notin"))
     default: return nil
     }

@@ -3,7 +3,7 @@ public import HTTP
 import JSON
 
 /// The user, client address and API call that requested a deployment.
-public struct Caller: Equatable, Sendable {
+public struct DeploymentRequester: Equatable, Sendable {
   let user: String
   let address: String
   let method: String
@@ -20,13 +20,13 @@ public struct Caller: Equatable, Sendable {
 
 /// An authorized Marathon API request.
 public struct MarathonRequest: Sendable {
-  let caller: Caller
+  let caller: DeploymentRequester
   let query: URLQuery
   /// The host and port by which the client reached the server.
   let authority: String
   private let body: Bytes
 
-  public init(_ caller: Caller, query: URLQuery, authority: String, body: Bytes) {
+  public init(_ caller: DeploymentRequester, query: URLQuery, authority: String, body: Bytes) {
     self.caller = caller
     self.query = query
     self.authority = authority
@@ -34,7 +34,7 @@ public struct MarathonRequest: Sendable {
   }
 
   /// Reads a Boolean query parameter, ignoring case because the Python client sends `True`.
-  func flag(_ name: String) -> Bool? { query[name].map { $0.lowercased() == "true" } }
+  func booleanParameter(_ name: String) -> Bool? { query[name].map { $0.lowercased() == "true" } }
 
   /// `embed=apps.tasks`, `app.tasks` and `group.apps.tasks` all give `tasks`.
   var embedded: Set<String> {
@@ -42,7 +42,7 @@ public struct MarathonRequest: Sendable {
   }
 
   /// Parses the body. As in Marathon, null means a missing field, and the last duplicate key wins.
-  func json() throws(MarathonError) -> JSONValue {
+  func parseBody() throws(MarathonError) -> JSONValue {
     var options = JSONOptions()
     options.depthMax = 64
     options.duplicateMembers = .lastWins
@@ -54,8 +54,8 @@ public struct MarathonRequest: Sendable {
     }
   }
 
-  func object() throws(MarathonError) -> JSONValue {
-    let body = try json()
+  func parseObjectBody() throws(MarathonError) -> JSONValue {
+    let body = try parseBody()
     guard body.object != nil else { throw .invalid("/", "must be an object") }
     return body
   }

@@ -21,27 +21,27 @@ struct AppDefinition: Equatable {
   /// Reads canonical JSON in the current format. `path` is its location in the request, for errors.
   init(_ id: PathID, _ fields: JSONValue, at path: String = "") throws(MarathonError) {
     self.id = id
-    json = Self.defaults.replacing(fields).replacing(["id": .text(id)]).canonical
+    json = Self.defaults.replacing(fields).replacing(["id": .optionalString(id)]).canonical
     let app = MarathonField(json, at: path)
     instances = app["instances"].integer(0...MarathonLimits.instancesMax) ?? 0
     dependencies = app["dependencies"].dependencies(of: id)
     task = TaskTemplate(app)
-    minimumHealthCapacity = app["upgradeStrategy"]["minimumHealthCapacity"].real(upTo: 1) ?? 1
-    maximumOverCapacity = app["upgradeStrategy"]["maximumOverCapacity"].real(upTo: 1) ?? 1
+    minimumHealthCapacity = app["upgradeStrategy"]["minimumHealthCapacity"].double(upTo: 1) ?? 1
+    maximumOverCapacity = app["upgradeStrategy"]["maximumOverCapacity"].double(upTo: 1) ?? 1
     if hasClaims, instances > 1 {
       app["instances"].reject(
         "must be 0 or 1 with a persistent volume; use a StatefulSet for more instances")
     }
-    app.allow("id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
-    app["killSelection"].choice("YOUNGEST_FIRST")
+    app.allowMembers("id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
+    app["killSelection"].readChoice("YOUNGEST_FIRST")
     for role in app["acceptedResourceRoles"].elements + [app["role"]] {
-      role.choice("*", "slave_public")
+      role.readChoice("*", "slave_public")
     }
     if app["executor"].text != "//cmd" {
-      app["executor"].unsupported("use cmd to start the program")
+      app["executor"].rejectUnlessEmpty("use cmd to start the program")
     }
-    app["storeUrls"].unsupported("use fetch")
-    try app.finish()
+    app["storeUrls"].rejectUnlessEmpty("use fetch")
+    try app.throwIfInvalid()
   }
 
   /// Returns `upgradeStrategy` as the strategy of a Deployment, rounded as Marathon rounds.

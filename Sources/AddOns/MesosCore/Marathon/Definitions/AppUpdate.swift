@@ -13,12 +13,12 @@ struct AppUpdate {
 
   init(_ body: JSONValue) {
     fields = Self.reported.reduce(body) { $0.replacing([$1: .null]) }
-    rename("ports", to: "portDefinitions") { ["port": $0] }
-    rename("uris", to: "fetch") { ["uri": $0] }
+    migrateListField("ports", to: "portDefinitions") { ["port": $0] }
+    migrateListField("uris", to: "fetch") { ["uri": $0] }
     guard var container = fields["container"], let docker = container["docker"],
       let mappings = docker["portMappings"]
     else { return }
-    if container.list("portMappings").isEmpty {
+    if container.arrayMember("portMappings").isEmpty {
       container = container.replacing(["portMappings": mappings])
     }
     container = container.replacing(["docker": docker.replacing(["portMappings": .null])])
@@ -28,18 +28,18 @@ struct AppUpdate {
   /// Returns the complete definition. Each field of the update replaces the entire field of `old`.
   func applied(to old: AppDefinition?) -> JSONValue {
     // An app without network settings gets one port.
-    let hasMappings = fields["container"]?.list("portMappings").isEmpty == false
+    let hasMappings = fields["container"]?.arrayMember("portMappings").isEmpty == false
     var base =
       old?.json ?? (hasMappings ? [:] : ["portDefinitions": [["port": 0, "name": "default"]]])
-    if fields["cmd"]?.string?.isEmpty == false || !fields.list("args").isEmpty {
+    if fields["cmd"]?.string?.isEmpty == false || !fields.arrayMember("args").isEmpty {
       base = base.replacing(["cmd": .null, "args": .null])
     }
     return base.replacing(fields)
   }
 
-  private mutating func rename(_ old: String, to new: String, _ convert: (JSONValue) -> JSONValue) {
+  private mutating func migrateListField(_ old: String, to new: String, _ convert: (JSONValue) -> JSONValue) {
     guard let elements = fields[old]?.array else { return }
-    if fields.list(new).isEmpty { fields = fields.replacing([new: .array(elements.map(convert))]) }
+    if fields.arrayMember(new).isEmpty { fields = fields.replacing([new: .array(elements.map(convert))]) }
     fields = fields.replacing([old: .null])
   }
 }

@@ -1,7 +1,7 @@
 import Base
 
 /// A file that is fetched into a task's sandbox. The task's pod fetches it, never this process.
-struct Artifact: Equatable {
+struct FetchArtifact: Equatable {
   /// The shell commands that fetch the file into the working directory.
   let commands: [String]
 
@@ -12,7 +12,7 @@ struct Artifact: Equatable {
   ]
 
   init(_ artifact: MarathonField) {
-    artifact.allow("cache")
+    artifact.allowMembers("cache")
     let uri = artifact["uri"].required.text ?? ""
     if !["http://", "https://", "ftp://"].contains(where: uri.hasPrefix) {
       artifact["uri"].reject(
@@ -21,16 +21,16 @@ struct Artifact: Equatable {
     }
     let lastSegment = uri.prefix { $0 != "?" }.split(byte: "/").last ?? ""
     let name = artifact["destPath"].text ?? String(lastSegment)
-    let file = Self.quoted("./" + name)
+    let file = Self.shellQuoted("./" + name)
     let unpacker =
       artifact["extract"].boolean == false ? nil : Self.unpackers.first { name.hasSuffix($0.0) }?.1
     let postCommand = artifact["executable"].boolean == true ? "chmod +x" : unpacker
     commands =
-      ["mkdir -p \"$(dirname \(file))\"", "wget -O \(file) \(Self.quoted(uri))"]
+      ["mkdir -p \"$(dirname \(file))\"", "wget -O \(file) \(Self.shellQuoted(uri))"]
       + (postCommand.map { ["\($0) \(file)"] } ?? [])
   }
 
-  private static func quoted(_ word: String) -> String {
+  private static func shellQuoted(_ word: String) -> String {
     "'" + word.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
   }
 }

@@ -2,7 +2,7 @@ import JSON
 import KubeClientCore
 
 /// An app's health check and readiness check, as the probes of its container.
-struct Checks: Equatable {
+struct AppProbes: Equatable {
   private(set) var probes: JSONValue = [:]
   /// How long failures are ignored after a start, or nil without a health check.
   private(set) var graceSeconds: Int?
@@ -23,7 +23,7 @@ struct Checks: Equatable {
     let grace = check["gracePeriodSeconds"].seconds ?? 300
     let interval = max(check["intervalSeconds"].seconds ?? 60, 1)
     let failures = check["maxConsecutiveFailures"].integer(0...1_000_000) ?? 3
-    let action = Self.action(of: check, ports: ports)
+    let action = Self.probeAction(of: check, ports: ports)
       .replacing(["timeoutSeconds": .integer(check["timeoutSeconds"].seconds ?? 20)])
     func probe(every seconds: Int, failures: Int) -> JSONValue {
       action.replacing([
@@ -43,32 +43,32 @@ struct Checks: Equatable {
     ]
   }
 
-  private static func action(of check: MarathonField, ports: [MarathonPort]) -> JSONValue {
-    check.allow("path", "port", "portIndex", "ignoreHttp1xx")
-    check["ipProtocol"].choice("IPv4")
+  private static func probeAction(of check: MarathonField, ports: [MarathonPort]) -> JSONValue {
+    check.allowMembers("path", "port", "portIndex", "ignoreHttp1xx")
+    check["ipProtocol"].readChoice("IPv4")
     let kind =
-      check["protocol"].choice(
+      check["protocol"].readChoice(
         "HTTP", "HTTPS", "TCP", "COMMAND", "MESOS_HTTP", "MESOS_HTTPS", "MESOS_TCP")
       ?? "HTTP"
     if kind == "COMMAND" {
       let script = check["command"]["value"].required.text
-      return ["exec": ["command": ["/bin/sh", "-c", .text(script?.unexpanded)]]]
+      return ["exec": ["command": ["/bin/sh", "-c", .optionalString(script?.unexpanded)]]]
     }
     let index = check["portIndex"].integer(0...MarathonLimits.portsMax) ?? 0
     let port = check["port"].integer(1...65_535) ?? ports.dropFirst(index).first?.container
     if port == nil { check["portIndex"].reject("must be the index of one of the app's ports") }
     if kind.hasSuffix("TCP") { return ["tcpSocket": ["port": .integer(port)]] }
-    return request(of: check, port: port, isSecure: kind.hasSuffix("HTTPS"))
+    return httpGetAction(of: check, port: port, isSecure: kind.hasSuffix("HTTPS"))
   }
 
   private mutating func read(readiness check: MarathonField, ports: [MarathonPort]) {
-    check.allow("name", "preserveLastResponse")
+    check.allowMembers("name", "preserveLastResponse")
     for status in check["httpStatusCodesForReady"].elements { _ = status.integer(200...399) }
     let name = check["portName"].text ?? "http-api"
     let port = ports.first { $0.name == name }?.container
     if port == nil { check["portName"].reject("must be the name of one of the app's ports") }
-    let isSecure = check["protocol"].choice("HTTP", "HTTPS") == "HTTPS"
-    let probe = Self.request(of: check, port: port, isSecure: isSecure).replacing([
+    let isSecure = check["protocol"].readChoice("HTTP", "HTTPS") == "HTTPS"
+    let probe = Self.httpGetAction(of: check, port: port, isSecure: isSecure).replacing([
       "periodSeconds": .integer(check["intervalSeconds"].seconds ?? 30),
       "timeoutSeconds": .integer(check["timeoutSeconds"].seconds ?? 10),
     ])
@@ -76,7 +76,7 @@ struct Checks: Equatable {
     probes = probes.replacing(["readinessProbe": probe])
   }
 
-  private static func request(of check: MarathonField, port: Int?, isSecure: Bool) -> JSONValue {
+  private static func httpGetAction(of check: MarathonField, port: Int?, isSecure: Bool) -> JSONValue {
     let path = check["path"].text ?? "/"
     return [
       "httpGet": [

@@ -20,18 +20,18 @@ final class MarathonField {
   var isGiven: Bool { !value.isNull }
 
   subscript(name: String) -> MarathonField {
-    _ = expect(value.object, "an object")
+    _ = rejectIfWrongType(value.object, "an object")
     return child(name, value[name] ?? .null, at: "\(path)/\(name)")
   }
 
   var elements: [MarathonField] {
-    (expect(value.array, "an array") ?? []).enumerated().map {
+    (rejectIfWrongType(value.array, "an array") ?? []).enumerated().map {
       child("\($0)", $1, at: "\(path)(\($0))")
     }
   }
 
   var members: [(name: String, field: MarathonField)] {
-    (expect(value.object, "an object")?.members ?? []).map { ($0.name, self[$0.name]) }
+    (rejectIfWrongType(value.object, "an object")?.members ?? []).map { ($0.name, self[$0.name]) }
   }
 
   var required: MarathonField {
@@ -39,47 +39,47 @@ final class MarathonField {
     return self
   }
 
-  var text: String? { expect(value.string, "a string") }
+  var text: String? { rejectIfWrongType(value.string, "a string") }
   var texts: [String] { elements.compactMap(\.text) }
-  var boolean: Bool? { expect(value.bool, "true or false") }
+  var boolean: Bool? { rejectIfWrongType(value.bool, "true or false") }
 
   func integer(_ range: ClosedRange<Int>) -> Int? {
     let number = value.int64.flatMap { range.contains(Int($0)) ? Int($0) : nil }
-    return expect(number, "an integer from \(range.lowerBound) to \(range.upperBound)")
+    return rejectIfWrongType(number, "an integer from \(range.lowerBound) to \(range.upperBound)")
   }
 
-  func real(upTo maximum: Int) -> Double? {
+  func double(upTo maximum: Int) -> Double? {
     var found: Double?
     if case .number(let number) = value, let real = number.double, real >= 0,
       real <= Double(maximum)
     {
       found = real
     }
-    return expect(found, "a number from 0 to \(maximum)")
+    return rejectIfWrongType(found, "a number from 0 to \(maximum)")
   }
 
   /// The value in seconds, at most one year.
   var seconds: Int? { integer(0...31_536_000) }
 
   @discardableResult
-  func choice(_ words: String...) -> String? {
-    expect(words.first { $0 == value.string }, words.joined(separator: " or "))
+  func readChoice(_ words: String...) -> String? {
+    rejectIfWrongType(words.first { $0 == value.string }, words.joined(separator: " or "))
   }
 
   /// Accepts these members, which are stored and returned but have no effect.
-  func allow(_ names: String...) {
+  func allowMembers(_ names: String...) {
     for name in names { _ = self[name] }
   }
 
   func reject(_ reason: String) { violation = violation ?? reason }
 
   /// Rejects the field unless it is empty, as it is in definitions exported from Marathon.
-  func unsupported(_ advice: String) {
+  func rejectUnlessEmpty(_ advice: String) {
     let empty: [JSONValue] = [.null, false, 0, "", [], [:]]
     if !empty.contains(value) { reject("is not supported: \(advice)") }
   }
 
-  func finish() throws(MarathonError) {
+  func throwIfInvalid() throws(MarathonError) {
     let found = violations.prefix(MarathonLimits.invalidFieldsMax)
     guard found.isEmpty else { throw MarathonError(invalid: Array(found)) }
   }
@@ -91,7 +91,7 @@ final class MarathonField {
     let unknown = (value.object?.members ?? []).map(\.name).filter { children[$0] == nil }
     return known.flatMap { children[$0]?.violations ?? [] }
       + unknown.prefix(MarathonLimits.invalidFieldsMax).map { name in
-        let guess = Spelling.nearest(to: String(name.prefix(50)), among: known)
+        let guess = SpellingSuggester.nearest(to: String(name.prefix(50)), among: known)
         return (
           "\(path)/\(name)", "is not supported" + (guess.map { ": did you mean \($0)?" } ?? "")
         )
@@ -104,7 +104,7 @@ final class MarathonField {
     return child
   }
 
-  private func expect<Value>(_ found: Value?, _ expected: @autoclosure () -> String) -> Value? {
+  private func rejectIfWrongType<Value>(_ found: Value?, _ expected: @autoclosure () -> String) -> Value? {
     if isGiven, found == nil { reject("must be \(expected())") }
     return found
   }

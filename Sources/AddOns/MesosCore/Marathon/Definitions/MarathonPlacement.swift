@@ -16,30 +16,30 @@ struct MarathonPlacement: Equatable {
   ]
 
   init(_ constraints: MarathonField) {
-    for constraint in constraints.elements { read(constraint) }
+    for constraint in constraints.elements { readConstraint(constraint) }
   }
 
   /// Returns the pod spec fields. `peers` are the labels of the pods that the constraints count.
   func podFields(peers: JSONValue) -> JSONValue {
-    func term(_ label: String) -> JSONValue {
+    func podAffinityTerm(_ label: String) -> JSONValue {
       ["topologyKey": .string(label), "labelSelector": ["matchLabels": peers]]
     }
-    func required(_ rule: JSONValue, unless isEmpty: Bool) -> JSONValue {
+    func requiredAffinity(_ rule: JSONValue, unless isEmpty: Bool) -> JSONValue {
       isEmpty ? .null : ["requiredDuringSchedulingIgnoredDuringExecution": rule]
     }
     let nodes: JSONValue = ["nodeSelectorTerms": [["matchExpressions": .array(nodeRequirements)]]]
     let even: JSONValue = ["maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"]
     return [
       "affinity": [
-        "nodeAffinity": required(nodes, unless: nodeRequirements.isEmpty),
-        "podAffinity": required(.array(sharedLabels.map(term)), unless: sharedLabels.isEmpty),
-        "podAntiAffinity": required(.array(uniqueLabels.map(term)), unless: uniqueLabels.isEmpty),
+        "nodeAffinity": requiredAffinity(nodes, unless: nodeRequirements.isEmpty),
+        "podAffinity": requiredAffinity(.array(sharedLabels.map(podAffinityTerm)), unless: sharedLabels.isEmpty),
+        "podAntiAffinity": requiredAffinity(.array(uniqueLabels.map(podAffinityTerm)), unless: uniqueLabels.isEmpty),
       ],
-      "topologySpreadConstraints": .array(spreadLabels.map { term($0).replacing(even) }),
+      "topologySpreadConstraints": .array(spreadLabels.map { podAffinityTerm($0).replacing(even) }),
     ]
   }
 
-  private mutating func read(_ constraint: MarathonField) {
+  private mutating func readConstraint(_ constraint: MarathonField) {
     let words = constraint.texts
     guard (2...3).contains(words.count) else {
       return constraint.reject(
@@ -50,12 +50,12 @@ struct MarathonPlacement: Equatable {
     case ("UNIQUE", _), ("MAX_PER", "1"): uniqueLabels.append(label)
     case ("CLUSTER", ""): sharedLabels.append(label)
     case ("GROUP_BY", _): spreadLabels.append(label)
-    case ("CLUSTER", let value), ("IS", let value): require(label, "In", [value])
+    case ("CLUSTER", let value), ("IS", let value): addNodeRequirement(label, "In", [value])
     case ("LIKE", let pattern), ("UNLIKE", let pattern):
-      guard let values = Self.alternatives(in: pattern) else {
+      guard let values = Self.parseAlternatives(in: pattern) else {
         return constraint.reject("is not supported with this pattern: list the values, as in a|b|c")
       }
-      require(label, words[1] == "LIKE" ? "In" : "NotIn", values)
+      addNodeRequirement(label, words[1] == "LIKE" ? "In" : "NotIn", values)
     case ("MAX_PER", _): constraint.reject("is not supported with a value above 1: use GROUP_BY")
     default:
       constraint.reject(
@@ -63,12 +63,12 @@ struct MarathonPlacement: Equatable {
     }
   }
 
-  private mutating func require(_ label: String, _ relation: JSONValue, _ values: [String]) {
-    nodeRequirements.append(["key": .string(label), "operator": relation, "values": .texts(values)])
+  private mutating func addNodeRequirement(_ label: String, _ relation: JSONValue, _ values: [String]) {
+    nodeRequirements.append(["key": .string(label), "operator": relation, "values": .stringArray(values)])
   }
 
   /// Parses `a|b` or `(a|b)`. A dot is literal, because users write host names that way.
-  private static func alternatives(in pattern: String) -> [String]? {
+  private static func parseAlternatives(in pattern: String) -> [String]? {
     var list = pattern.split(separator: "\\.").joined(separator: ".")[...]
     if list.hasPrefix("("), list.hasSuffix(")") { list = list.dropFirst().dropLast() }
     guard list.allSatisfy({ $0.isLetter || $0.isNumber || "|.-_".contains($0) }) else { return nil }

@@ -15,7 +15,7 @@ struct MarathonPort: Equatable {
   static let numbers = 0...65_535
 
   /// Reads an app's port mappings, or its port definitions if it has none.
-  static func all(of app: MarathonField) -> [MarathonPort] {
+  static func parseAll(of app: MarathonField) -> [MarathonPort] {
     let (mappings, definitions) = (app["container"]["portMappings"], app["portDefinitions"])
     let areFixed = app["requirePorts"].boolean == true
     for list in [mappings, definitions] where list.elements.count > MarathonLimits.portsMax {
@@ -23,7 +23,7 @@ struct MarathonPort: Equatable {
     }
     guard mappings.elements.isEmpty else {
       return mappings.elements.map {
-        $0.allow("networkNames")
+        $0.allowMembers("networkNames")
         return MarathonPort(
           $0, service: $0["servicePort"], container: $0["containerPort"], host: $0["hostPort"])
       }
@@ -36,21 +36,21 @@ struct MarathonPort: Equatable {
   private init(
     _ port: MarathonField, service: MarathonField, container: MarathonField?, host: MarathonField?
   ) {
-    func number(_ field: MarathonField?) -> Int? {
+    func nonzeroPortNumber(_ field: MarathonField?) -> Int? {
       field?.integer(MarathonPort.numbers).flatMap { $0 == 0 ? nil : $0 }
     }
-    port.allow("labels")
+    port.allowMembers("labels")
     name = port["name"].text
-    let names = port["protocol"].choice("tcp", "udp", "udp,tcp", "tcp,udp") ?? "tcp"
+    let names = port["protocol"].readChoice("tcp", "udp", "udp,tcp", "tcp,udp") ?? "tcp"
     protocols = names.split(byte: ",").map { $0.uppercased() }
-    self.service = number(service) ?? 0
-    self.host = number(host)
-    self.container = number(container) ?? self.host ?? self.service
+    self.service = nonzeroPortNumber(service) ?? 0
+    self.host = nonzeroPortNumber(host)
+    self.container = nonzeroPortNumber(container) ?? self.host ?? self.service
   }
 }
 
 /// Allocates service ports, starting at 10000 as Marathon does.
-struct ServicePorts {
+struct ServicePortAllocator {
   private var used: Set<Int>
   private var next = 10_000
 
@@ -58,16 +58,16 @@ struct ServicePorts {
 
   /// Assigns a number to each service port that has none. A port keeps the previous number at its
   /// index, so that resubmitting a definition changes nothing.
-  mutating func assign(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
-    if let container = app["container"], !container.list("portMappings").isEmpty {
-      let mappings = assign("servicePort", in: container.list("portMappings"), old: old)
+  mutating func assignPorts(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
+    if let container = app["container"], !container.arrayMember("portMappings").isEmpty {
+      let mappings = assignPorts("servicePort", in: container.arrayMember("portMappings"), old: old)
       return app.replacing(["container": container.replacing(["portMappings": mappings])])
     }
     guard let definitions = app["portDefinitions"]?.array else { return app }
-    return app.replacing(["portDefinitions": assign("port", in: definitions, old: old)])
+    return app.replacing(["portDefinitions": assignPorts("port", in: definitions, old: old)])
   }
 
-  private mutating func assign(_ key: String, in ports: [JSONValue], old: [MarathonPort])
+  private mutating func assignPorts(_ key: String, in ports: [JSONValue], old: [MarathonPort])
     -> JSONValue
   {
     let chosen = Set(ports.compactMap { $0[key]?.int64.map { Int($0) } })

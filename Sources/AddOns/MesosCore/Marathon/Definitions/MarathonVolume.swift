@@ -19,23 +19,23 @@ struct MarathonVolume: Equatable {
   static let sandbox = "/mnt/mesos/sandbox"
   static let sandboxMount: JSONValue = ["name": "sandbox", "mountPath": .string(sandbox)]
 
-  static func all(of app: MarathonField) -> [MarathonVolume] {
+  static func parseAll(of app: MarathonField) -> [MarathonVolume] {
     let volumes = app["container"]["volumes"].elements
     var persistent: [String: Source] = [:]
     for volume in volumes where volume["persistent"].isGiven {
       let (name, disk) = (volume["containerPath"].text ?? "", volume["persistent"])
-      disk["type"].choice("root")
-      disk["constraints"].unsupported("set constraints on the app instead")
+      disk["type"].readChoice("root")
+      disk["constraints"].rejectUnlessEmpty("set constraints on the app instead")
       persistent[name] = .persistent(
         name: name, mebibytes: disk["size"].required.integer(1...1 << 30) ?? 0)
     }
     return volumes.map { volume in
-      volume["external"].unsupported("use a persistent volume")
+      volume["external"].rejectUnlessEmpty("use a persistent volume")
       let path = volume["containerPath"].required.text ?? ""
       return MarathonVolume(
         source: persistent[path] ?? source(of: volume, in: app, persistent: persistent),
         mountPath: path.hasPrefix(bytes: "/") ? path : "\(sandbox)/\(path)",
-        isReadOnly: volume["mode"].choice("RO", "RW") == "RO")
+        isReadOnly: volume["mode"].readChoice("RO", "RW") == "RO")
     }
   }
 

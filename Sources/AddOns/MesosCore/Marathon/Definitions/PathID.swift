@@ -17,7 +17,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
       if segment == ".." {
         guard segments.popLast() != nil else { return nil }
       } else {
-        guard Self.isValid(segment) else { return nil }
+        guard Self.isValidSegment(segment) else { return nil }
         segments.append(segment)
       }
     }
@@ -51,7 +51,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
   /// The prefix of the app's task IDs. The pod name follows it.
   var taskPrefix: String { segments.joined(separator: "_") + "." }
 
-  private static func isValid(_ segment: Substring) -> Bool {
+  private static func isValidSegment(_ segment: Substring) -> Bool {
     segment.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { word in
       !word.isEmpty && word.first != "-" && word.last != "-"
         && word.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }

@@ -7,10 +7,10 @@ struct TaskTemplate: Equatable {
   /// The image, or nil for the add-on's default image.
   let image: String?
   let ports: [MarathonPort]
-  let checks: Checks
+  let checks: AppProbes
   let placement: MarathonPlacement
   let volumes: [MarathonVolume]
-  let artifacts: [Artifact]
+  let artifacts: [FetchArtifact]
   /// The `value` or `valueFrom` of each environment variable.
   private(set) var variables: [String: JSONValue] = [:]
   /// Additional Kubernetes fields of the container and of the pod spec.
@@ -20,22 +20,22 @@ struct TaskTemplate: Equatable {
   init(_ app: MarathonField) {
     let docker = app["container"]["docker"]
     image = docker.isGiven ? docker["image"].required.text : nil
-    ports = MarathonPort.all(of: app)
-    checks = Checks(app, ports: ports)
+    ports = MarathonPort.parseAll(of: app)
+    checks = AppProbes(app, ports: ports)
     placement = MarathonPlacement(app["constraints"])
-    volumes = MarathonVolume.all(of: app)
-    artifacts = app["fetch"].elements.map(Artifact.init)
+    volumes = MarathonVolume.parseAll(of: app)
+    artifacts = app["fetch"].elements.map(FetchArtifact.init)
     readCommand(app)
     readResources(app)
     readVariables(app)
-    readDocker(docker, of: app)
-    readTermination(app)
+    readDockerSettings(docker, of: app)
+    readTerminationSettings(app)
     // Every task is on the pod network, regardless of the requested mode.
-    app.allow("ipAddress")
-    docker["network"].choice("BRIDGE", "HOST", "USER")
+    app.allowMembers("ipAddress")
+    docker["network"].readChoice("BRIDGE", "HOST", "USER")
     for network in app["networks"].elements {
-      network["mode"].choice("host", "container", "container/bridge")
-      network.allow("name", "labels")
+      network["mode"].readChoice("host", "container", "container/bridge")
+      network.allowMembers("name", "labels")
     }
   }
 
@@ -43,15 +43,15 @@ struct TaskTemplate: Equatable {
     let (script, arguments) = (app["cmd"].text ?? "", app["args"].texts.map(\.unexpanded))
     if !script.isEmpty {
       if !arguments.isEmpty { app["args"].reject("must not be set together with cmd") }
-      setInContainer(["command": ["/bin/sh", "-c", .string(script.unexpanded)]])
+      setContainerFields(["command": ["/bin/sh", "-c", .string(script.unexpanded)]])
     } else if !arguments.isEmpty {
-      setInContainer([image == nil ? "command" : "args": .texts(arguments)])
+      setContainerFields([image == nil ? "command" : "args": .stringArray(arguments)])
     } else if image == nil {
       app["cmd"].reject("is required unless the app has args or an image")
     }
-    app["container"]["type"].choice("DOCKER", "MESOS")
-    if image == nil { setInContainer(["workingDir": .string(MarathonVolume.sandbox)]) }
-    if app["tty"].boolean == true { setInContainer(["tty": true, "stdin": true]) }
+    app["container"]["type"].readChoice("DOCKER", "MESOS")
+    if image == nil { setContainerFields(["workingDir": .string(MarathonVolume.sandbox)]) }
+    if app["tty"].boolean == true { setContainerFields(["tty": true, "stdin": true]) }
     readUser(app["user"])
   }
 
@@ -60,18 +60,18 @@ struct TaskTemplate: Equatable {
     guard let number = ["root": 0, "nobody": 65_534][name] ?? Int(name) else {
       return field.reject("must be root, nobody or a numeric user ID")
     }
-    setInContainer(["securityContext": ["runAsUser": .integer(number)]])
+    setContainerFields(["securityContext": ["runAsUser": .integer(number)]])
   }
 
   private mutating func readResources(_ app: MarathonField) {
-    func amount(_ name: String, times factor: Double = 1, unit: String) -> JSONValue {
-      let value = app[name].real(upTo: 100_000_000) ?? 0
-      define("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
+    func readQuantity(_ name: String, times factor: Double = 1, unit: String) -> JSONValue {
+      let value = app[name].double(upTo: 100_000_000) ?? 0
+      setEnvironmentVariable("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
       return value == 0 ? .null : .string("\(max(Int((value * factor).rounded()), 1))\(unit)")
     }
-    let (cpus, memory) = (amount("cpus", times: 1000, unit: "m"), amount("mem", unit: "Mi"))
-    let (disk, gpus) = (amount("disk", unit: "Mi"), amount("gpus", unit: ""))
-    setInContainer([
+    let (cpus, memory) = (readQuantity("cpus", times: 1000, unit: "m"), readQuantity("mem", unit: "Mi"))
+    let (disk, gpus) = (readQuantity("disk", unit: "Mi"), readQuantity("gpus", unit: ""))
+    setContainerFields([
       "resources": [
         "requests": ["cpu": cpus, "memory": memory, "ephemeral-storage": disk],
         "limits": ["memory": memory, "nvidia.com/gpu": gpus],
@@ -84,15 +84,15 @@ struct TaskTemplate: Equatable {
       let names = [
         "PORT\(index)", "PORT_\(port.container)", port.name.map { "PORT_\($0.variableName)" },
       ]
-      for case let name? in names { define(name, "\(port.container)") }
+      for case let name? in names { setEnvironmentVariable(name, "\(port.container)") }
     }
-    define("PORT", ports.first.map { "\($0.container)" })
-    define("PORTS", ports.map { "\($0.container)" }.joined(separator: ","))
-    define("MESOS_SANDBOX", MarathonVolume.sandbox)
-    define("MARATHON_APP_DOCKER_IMAGE", image)
+    setEnvironmentVariable("PORT", ports.first.map { "\($0.container)" })
+    setEnvironmentVariable("PORTS", ports.map { "\($0.container)" }.joined(separator: ","))
+    setEnvironmentVariable("MESOS_SANDBOX", MarathonVolume.sandbox)
+    setEnvironmentVariable("MARATHON_APP_DOCKER_IMAGE", image)
     let labels = app["labels"].members
-    define("MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
-    for (name, label) in labels { define("MARATHON_APP_LABEL_\(name.variableName)", label.text) }
+    setEnvironmentVariable("MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
+    for (name, label) in labels { setEnvironmentVariable("MARATHON_APP_LABEL_\(name.variableName)", label.text) }
     for (_, secret) in app["secrets"].members { _ = secret["source"].required.text }
     for (name, variable) in app["env"].members {
       if variable.value.object != nil, let secret = app.secretName(variable["secret"]) {
@@ -100,70 +100,70 @@ struct TaskTemplate: Equatable {
           "valueFrom": ["secretKeyRef": ["name": .string(secret), "key": "value"]]
         ]
       } else {
-        define(name, variable.text)
+        setEnvironmentVariable(name, variable.text)
       }
     }
   }
 
-  private mutating func readDocker(_ docker: MarathonField, of app: MarathonField) {
+  private mutating func readDockerSettings(_ docker: MarathonField, of app: MarathonField) {
     let pullsAlways = docker["forcePullImage"].boolean == true
-    setInContainer(["imagePullPolicy": pullsAlways ? "Always" : "IfNotPresent"])
+    setContainerFields(["imagePullPolicy": pullsAlways ? "Always" : "IfNotPresent"])
     if docker["privileged"].boolean == true {
-      setInContainer(["securityContext": ["privileged": true]])
+      setContainerFields(["securityContext": ["privileged": true]])
     }
     if let secret = app.secretName(docker["pullConfig"]["secret"]) {
-      setInPod(["imagePullSecrets": [["name": .string(secret)]]])
+      setPodFields(["imagePullSecrets": [["name": .string(secret)]]])
     }
     var hostNames: [String: [String]] = [:]
     var capabilities: [String: [String]] = [:]
     for parameter in docker["parameters"].elements {
       let (key, value) = (parameter["key"].required.text ?? "", parameter["value"].text ?? "")
       switch key {
-      case "env": define(value.cut(at: "=").before, value.cut(at: "=").after)
+      case "env": setEnvironmentVariable(value.splitOnce(at: "=").before, value.splitOnce(at: "=").after)
       case "add-host":
-        hostNames[value.cut(at: ":").after, default: []].append(value.cut(at: ":").before)
-      case "cap-add", "cap-drop": capabilities[key.cut(at: "-").after, default: []].append(value)
-      case "hostname": setInPod(["hostname": .string(value)])
-      case "workdir": setInContainer(["workingDir": .string(value)])
+        hostNames[value.splitOnce(at: ":").after, default: []].append(value.splitOnce(at: ":").before)
+      case "cap-add", "cap-drop": capabilities[key.splitOnce(at: "-").after, default: []].append(value)
+      case "hostname": setPodFields(["hostname": .string(value)])
+      case "workdir": setContainerFields(["workingDir": .string(value)])
       case "user": readUser(parameter["value"])
       case "label": break
       default: parameter.reject("is not supported: pods have no equivalent of Docker's --\(key)")
       }
     }
     for (change, names) in capabilities.sorted(by: { $0.key < $1.key }) {
-      setInContainer(["securityContext": ["capabilities": [change: .texts(names)]]])
+      setContainerFields(["securityContext": ["capabilities": [change: .stringArray(names)]]])
     }
     let aliases = hostNames.sorted { $0.key < $1.key }
-    setInPod(["hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .texts($1)] })])
+    setPodFields(["hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .stringArray($1)] })])
   }
 
-  private mutating func readTermination(_ app: MarathonField) {
-    setInPod([
+  private mutating func readTerminationSettings(_ app: MarathonField) {
+    setPodFields([
       "terminationGracePeriodSeconds": .integer(app["taskKillGracePeriodSeconds"].seconds ?? 3)
     ])
     let strategy = app["unreachableStrategy"]
     guard strategy.isGiven else { return }
     var seconds: Int?
     if strategy.value != "disabled" {
-      strategy.allow("expungeAfterSeconds")
+      strategy.allowMembers("expungeAfterSeconds")
       seconds = strategy["inactiveAfterSeconds"].seconds ?? 0
     }
     let toleration: JSONValue = [
       "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute",
       "tolerationSeconds": .integer(seconds),
     ]
-    setInPod(["tolerations": [toleration]])
+    setPodFields(["tolerations": [toleration]])
   }
 
-  private mutating func define(_ name: String, _ value: String?) {
+  private mutating func setEnvironmentVariable(_ name: String, _ value: String?) {
     if let value { variables[name] = ["value": .string(value.unexpanded)] }
   }
 
-  private mutating func setInContainer(_ fields: JSONValue) {
+  private mutating func setContainerFields(_ fields: JSONValue) {
     containerFields = JSONMergePatch.apply(fields, to: containerFields)
   }
 
-  private mutating func setInPod(_ fields: JSONValue) { podFields = podFields.replacing(fields) }
+  private mutating func setPodFields(_ fields: JSONValue) { podFields = podFields.replacing(fields) }
 }
 
 extension String {
@@ -179,7 +179,7 @@ extension String {
   }
 
   /// Splits the string at the first separator. Without one, `before` is the entire string.
-  func cut(at separator: Unicode.Scalar) -> (before: String, after: String) {
+  func splitOnce(at separator: Unicode.Scalar) -> (before: String, after: String) {
     split(atFirst: separator).map { (String($0.before), String($0.after)) } ?? (self, "")
   }
 

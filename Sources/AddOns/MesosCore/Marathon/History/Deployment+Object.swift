@@ -10,16 +10,16 @@ extension Deployment {
   var createWrite: APIWrite {
     let apps = apps.sorted { $0.key < $1.key }.map { id, app -> JSONValue in
       [
-        "id": .text(id), "definition": app?.definition.json ?? .null,
-        "taskVersion": .time(app?.taskVersion),
+        "id": .optionalString(id), "definition": app?.definition.json ?? .null,
+        "taskVersion": .marathonTimestamp(app?.taskVersion),
       ]
     }
     let groups = groups.sorted { $0.key < $1.key }.map { id, group -> JSONValue in
-      ["id": .text(id), "dependencies": group.map { .texts($0.dependencies) } ?? .null]
+      ["id": .optionalString(id), "dependencies": group.map { .stringArray($0.dependencies) } ?? .null]
     }
     let spec: JSONValue = [
-      "version": .time(version), "apps": .array(apps), "groups": .array(groups),
-      "steps": .array(stepsJSON), "cancels": .texts(cancels), "kills": .texts(kills),
+      "version": .marathonTimestamp(version), "apps": .array(apps), "groups": .array(groups),
+      "steps": .array(stepsJSON), "cancels": .stringArray(cancels), "kills": .stringArray(kills),
       "user": .string(caller.user), "address": .string(caller.address),
       "method": .string(caller.method), "path": .string(caller.path),
     ]
@@ -39,9 +39,9 @@ extension Deployment {
     }
     let spec = object["spec"] ?? [:]
     self.init(
-      number: Int(try require(UInt32(object.name.cut(at: "-").after), "/metadata/name")),
+      number: Int(try require(UInt32(object.name.splitOnce(at: "-").after), "/metadata/name")),
       version: try require(spec["version"]?.time, "/spec/version"))
-    for entry in spec.list("apps") {
+    for entry in spec.arrayMember("apps") {
       let id = try pathID(entry["id"])
       let app = try entry["definition"].map { fields throws(MarathonError) in
         App(
@@ -50,19 +50,19 @@ extension Deployment {
       }
       apps[id] = .some(app)
     }
-    for entry in spec.list("groups") {
-      let group = entry["dependencies"]?.array.map { Group(dependencies: $0.compactMap(\.string)) }
+    for entry in spec.arrayMember("groups") {
+      let group = entry["dependencies"]?.array.map { AppGroup(dependencies: $0.compactMap(\.string)) }
       groups[try pathID(entry["id"])] = .some(group)
     }
-    steps = try spec.list("steps").map { step throws(MarathonError) in
-      try step.list("actions").map { action throws(MarathonError) in
+    steps = try spec.arrayMember("steps").map { step throws(MarathonError) in
+      try step.arrayMember("actions").map { action throws(MarathonError) in
         let kind = action["action"]?.string.flatMap(Action.Kind.init)
         return Action(kind: try require(kind, "/spec/steps"), app: try pathID(action["app"]))
       }
     }
-    cancels = spec.list("cancels").compactMap(\.string)
-    kills = spec.list("kills").compactMap(\.string)
-    caller = Caller(
+    cancels = spec.arrayMember("cancels").compactMap(\.string)
+    kills = spec.arrayMember("kills").compactMap(\.string)
+    caller = DeploymentRequester(
       user: spec["user"]?.string ?? "", address: spec["address"]?.string ?? "",
       method: spec["method"]?.string ?? "", path: spec["path"]?.string ?? "")
     phase = object["status"]?["phase"]?.string.flatMap(Phase.init) ?? .running

@@ -11,13 +11,13 @@ struct Deployment: Equatable {
   let version: WallTime
   /// The new state of each changed app and group. Nil means removal.
   var apps: [PathID: App?] = [:]
-  var groups: [PathID: Group?] = [:]
+  var groups: [PathID: AppGroup?] = [:]
   var steps: [[Action]] = []
   /// The IDs of the deployments that this deployment cancelled.
   var cancels: [String] = []
   /// The names of the pods to delete when their apps scale down.
   var kills: [String] = []
-  var caller = Caller()
+  var caller = DeploymentRequester()
   var phase = Phase.running
   var stepsDone = 0
 
@@ -38,7 +38,7 @@ struct Deployment: Equatable {
       case stop = "StopApplication"
     }
 
-    var json: JSONValue { ["action": .string(kind.rawValue), "app": .text(app)] }
+    var json: JSONValue { ["action": .string(kind.rawValue), "app": .optionalString(app)] }
   }
 
   /// The ID, which is also the object's name. Its leading zeros make kubectl list deployments in
@@ -56,14 +56,14 @@ struct Deployment: Equatable {
   /// The representation in `/v2/deployments`.
   var json: JSONValue {
     [
-      "id": .string(id), "version": .time(version), "affectedApps": .texts(apps.keys.sorted()),
+      "id": .string(id), "version": .marathonTimestamp(version), "affectedApps": .stringArray(apps.keys.sorted()),
       "affectedPods": [], "steps": .array(stepsJSON),
       "currentActions": .array(currentActions.map(\.json)),
       "currentStep": .integer(min(stepsDone + 1, steps.count)), "totalSteps": .integer(steps.count),
     ]
   }
 
-  func apply(to tree: inout Tree) {
+  func apply(to tree: inout AppTree) {
     for (id, app) in apps { tree.apps[id] = app }
     for (id, group) in groups { tree.groups[id] = group }
   }
@@ -71,11 +71,11 @@ struct Deployment: Equatable {
 
 extension Deployment {
   /// Plans a draft: removed apps stop first, and every other app follows its dependencies.
-  init(number: Int, of draft: Draft) throws(MarathonError) {
+  init(number: Int, of draft: AppTreeDraft) throws(MarathonError) {
     self.init(number: number, version: draft.version)
     apps = Self.changes(from: draft.original.apps, to: draft.tree.apps)
     groups = Self.changes(from: draft.original.groups, to: draft.tree.groups)
-    let ranks = try draft.tree.ranks()
+    let ranks = try draft.tree.dependencyRanks()
     let actions = apps.keys.sorted().map { id in
       switch (draft.original.apps[id], draft.tree.apps[id]) {
       case (_, nil): Action(kind: .stop, app: id)

@@ -5,7 +5,7 @@ import Base
 struct DeploymentHistory {
   let deployments: [Deployment]
   let running: [Deployment]
-  let tree: Tree
+  let tree: AppTree
   /// The number of deployments that are older than the retention limit. Some between them may have
   /// been deleted.
   private let oldCount: Int
@@ -20,7 +20,7 @@ struct DeploymentHistory {
       return deployment
     }
     running = deployments.filter { $0.phase == .running }
-    tree = deployments.reduce(into: Tree()) { $1.apply(to: &$0) }
+    tree = deployments.reduce(into: AppTree()) { $1.apply(to: &$0) }
     oldCount = max(deployments.count - limit, 0)
   }
 
@@ -28,13 +28,13 @@ struct DeploymentHistory {
 
   /// Starts a draft of the next version, which is later than the last even if the clock was set
   /// back.
-  func draft(at now: WallTime) -> Draft {
+  func draft(at now: WallTime) -> AppTreeDraft {
     let earliest = WallTime(milliseconds: (deployments.last?.version.milliseconds ?? 0) + 1)
-    return Draft(from: tree, version: max(now, earliest))
+    return AppTreeDraft(from: tree, version: max(now, earliest))
   }
 
   /// Returns the history as it was when the deployment of this number was the last.
-  func through(_ number: Int) -> DeploymentHistory {
+  func historyUpToDeployment(_ number: Int) -> DeploymentHistory {
     DeploymentHistory(deployments.filter { $0.number <= number })
   }
 
@@ -46,7 +46,7 @@ struct DeploymentHistory {
   func app(_ id: PathID, at version: String) throws(MarathonError) -> App {
     let time = WallTime(rfc3339: version)
     guard let app = versions(ofApp: id).first(where: { $0.version == time }) else {
-      throw .unknown("App", id, version: version)
+      throw .notFound("App", id, version: version)
     }
     return app
   }
@@ -67,11 +67,11 @@ struct DeploymentHistory {
   }
 
   /// Returns the history up to a version at which the group existed.
-  func ofGroup(_ id: PathID, at version: String) throws(MarathonError) -> DeploymentHistory {
+  func groupHistory(_ id: PathID, at version: String) throws(MarathonError) -> DeploymentHistory {
     let time = WallTime(rfc3339: version)
     let last = deployments.dropFirst(max(oldCount - 1, 0)).first { $0.version == time }
-    guard let past = last.map({ through($0.number) }), past.tree.groups[id] != nil else {
-      throw .unknown("Group", id, version: version)
+    guard let past = last.map({ historyUpToDeployment($0.number) }), past.tree.groups[id] != nil else {
+      throw .notFound("Group", id, version: version)
     }
     return past
   }
@@ -80,11 +80,11 @@ struct DeploymentHistory {
   /// the rollback of a running deployment.
   var obsolete: [Deployment] {
     let old = deployments.prefix(oldCount)
-    let needed = Self.needed(among: old, for: \.apps).union(Self.needed(among: old, for: \.groups))
+    let needed = Self.neededDeploymentNumbers(among: old, for: \.apps).union(Self.neededDeploymentNumbers(among: old, for: \.groups))
     return old.dropLast().filter { $0.phase != .running && !needed.contains($0.number) }
   }
 
-  private static func needed<Value>(
+  private static func neededDeploymentNumbers<Value>(
     among old: ArraySlice<Deployment>, for changes: (Deployment) -> [PathID: Value?]
   ) -> Set<Int> {
     var needed: Set<Int> = []

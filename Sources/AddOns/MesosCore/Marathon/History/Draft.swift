@@ -4,17 +4,17 @@ import JSON
 import KubeClientCore
 
 /// The next version of the tree, while a request edits it.
-struct Draft {
-  let original: Tree
+struct AppTreeDraft {
+  let original: AppTree
   let version: WallTime
-  private(set) var tree: Tree
-  private var ports: ServicePorts
+  private(set) var tree: AppTree
+  private var ports: ServicePortAllocator
 
-  init(from original: Tree, version: WallTime) {
+  init(from original: AppTree, version: WallTime) {
     self.original = original
     self.version = version
     tree = original
-    ports = ServicePorts(used: original.apps.flatMap { $1.definition.task.ports.map(\.service) })
+    ports = ServicePortAllocator(used: original.apps.flatMap { $1.definition.task.ports.map(\.service) })
   }
 
   // MARK: - Apps
@@ -25,7 +25,7 @@ struct Draft {
   {
     let old = original.apps[id]
     let merged = AppUpdate(fields).applied(to: isPartial ? old?.definition : nil)
-    let numbered = ports.assign(in: merged, old: old?.definition.task.ports ?? [])
+    let numbered = ports.assignPorts(in: merged, old: old?.definition.task.ports ?? [])
     let definition = try AppDefinition(id, numbered, at: path)
     var app = App(definition: definition, version: version, taskVersion: version)
     if let old, old.definition.task == definition.task { app.taskVersion = old.taskVersion }
@@ -47,7 +47,7 @@ struct Draft {
       guard app.id != .root, tree.apps(within: app.id).isEmpty else {
         throw MarathonError(.conflict, "A group with id [\(app.id)] already exists.")
       }
-      remove(app.id)
+      removeAppOrGroup(app.id)
     }
     try createGroup(app.id.parent)
     var app = app
@@ -60,7 +60,7 @@ struct Draft {
   }
 
   /// Removes an app, or a group and its contents.
-  mutating func remove(_ id: PathID) {
+  mutating func removeAppOrGroup(_ id: PathID) {
     guard tree.apps.removeValue(forKey: id) == nil else { return }
     tree.apps = tree.apps.filter { !id.contains($0.key) }
     tree.groups = tree.groups.filter { !id.contains($0.key) || $0.key == .root }
@@ -70,13 +70,13 @@ struct Draft {
 
   /// Creates or changes a group. Each list in the request replaces the group's existing list.
   mutating func putGroup(_ id: PathID, _ group: MarathonField) throws(MarathonError) {
-    group.allow("id", "version")
-    group["pods"].unsupported("create pods with kubectl")
-    group["enforceRole"].unsupported("use a ResourceQuota")
+    group.allowMembers("id", "version")
+    group["pods"].rejectUnlessEmpty("create pods with kubectl")
+    group["enforceRole"].rejectUnlessEmpty("use a ResourceQuota")
     let dependencies = group["dependencies"].dependencies(of: id)
-    let apps = try Self.members(group["apps"], of: id)
-    let groups = try Self.members(group["groups"], of: id)
-    try group.finish()
+    let apps = try Self.parseMembers(group["apps"], of: id)
+    let groups = try Self.parseMembers(group["groups"], of: id)
+    try group.throwIfInvalid()
     try createGroup(id)
     if group["dependencies"].isGiven { tree.groups[id]?.dependencies = dependencies }
     if group["apps"].isGiven, original.groups[id] != nil {
@@ -85,7 +85,7 @@ struct Draft {
     if group["groups"].isGiven {
       let children = original.groups.keys.filter { $0 != id && id.contains($0) && $0.parent == id }
       for child in children where !groups.contains(where: { child.contains($0.id) }) {
-        remove(child)
+        removeAppOrGroup(child)
       }
     }
     for (id, group) in groups { try putGroup(id, group) }
@@ -93,7 +93,7 @@ struct Draft {
   }
 
   /// Reads the ids in an array of apps or groups, which must be unique and inside `group`.
-  static func members(_ list: MarathonField, of group: PathID) throws(MarathonError) -> [(
+  static func parseMembers(_ list: MarathonField, of group: PathID) throws(MarathonError) -> [(
     id: PathID, field: MarathonField
   )] {
     var seen: Set<PathID> = []
@@ -115,12 +115,12 @@ struct Draft {
   }
 
   /// Restores the selected apps and groups from an earlier tree.
-  mutating func restore(from earlier: Tree, where isSelected: (PathID) -> Bool)
+  mutating func restore(from earlier: AppTree, where isSelected: (PathID) -> Bool)
     throws(MarathonError)
   {
     tree.apps = tree.apps.filter { !isSelected($0.key) }
     for id in tree.groups.keys where isSelected(id) && earlier.groups[id] == nil {
-      if tree.apps(within: id).isEmpty { remove(id) }
+      if tree.apps(within: id).isEmpty { removeAppOrGroup(id) }
     }
     for id in earlier.groups.keys.filter(isSelected).sorted() {
       try createGroup(id)
@@ -138,6 +138,6 @@ struct Draft {
     guard tree.groups.count <= MarathonLimits.groupsMax else {
       throw .invalid("/id", "exceeds the limit of \(MarathonLimits.groupsMax) groups")
     }
-    tree.groups[id] = Group()
+    tree.groups[id] = AppGroup()
   }
 }

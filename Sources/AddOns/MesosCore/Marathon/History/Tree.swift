@@ -12,29 +12,29 @@ struct App: Equatable {
 
   var json: JSONValue {
     definition.json.replacing([
-      "version": .time(version),
-      "versionInfo": ["lastScalingAt": .time(version), "lastConfigChangeAt": .time(taskVersion)],
+      "version": .marathonTimestamp(version),
+      "versionInfo": ["lastScalingAt": .marathonTimestamp(version), "lastConfigChangeAt": .marathonTimestamp(taskVersion)],
     ])
   }
 }
 
-struct Group: Equatable {
+struct AppGroup: Equatable {
   /// The IDs of the dependencies, which may be relative.
   var dependencies: [String] = []
 }
 
 /// All apps and groups at one version. Every ancestor of an app or of a group is a group.
-struct Tree: Equatable {
+struct AppTree: Equatable {
   var apps: [PathID: App] = [:]
-  var groups: [PathID: Group] = [.root: Group()]
+  var groups: [PathID: AppGroup] = [.root: AppGroup()]
 
   func app(_ id: PathID) throws(MarathonError) -> App {
-    guard let app = apps[id] else { throw .unknown("App", id) }
+    guard let app = apps[id] else { throw .notFound("App", id) }
     return app
   }
 
   func requireGroup(_ id: PathID) throws(MarathonError) {
-    guard groups[id] != nil else { throw .unknown("Group", id) }
+    guard groups[id] != nil else { throw .notFound("Group", id) }
   }
 
   /// Returns the apps at or below an id, in order.
@@ -43,11 +43,11 @@ struct Tree: Equatable {
   }
 
   /// Assigns each app a rank above those of all its dependencies. Throws if there is a cycle.
-  func ranks() throws(MarathonError) -> [PathID: Int] {
+  func dependencyRanks() throws(MarathonError) -> [PathID: Int] {
     var ranks: [PathID: Int] = [:]
     var trail: [PathID] = []
     // A group has the highest rank among its apps.
-    func visit(_ id: PathID) throws(MarathonError) -> Int {
+    func computeRank(_ id: PathID) throws(MarathonError) -> Int {
       if let rank = ranks[id] { return rank }
       if let start = trail.firstIndex(of: id) {
         let cycle = (trail[start...] + [id]).map(\.description).joined(separator: " -> ")
@@ -56,15 +56,15 @@ struct Tree: Equatable {
       trail.append(id)
       var rank = 0
       if let app = apps[id] {
-        for needed in dependencies(of: app) { rank = max(rank, try visit(needed) + 1) }
+        for needed in dependencies(of: app) { rank = max(rank, try computeRank(needed) + 1) }
       } else {
-        for app in apps(within: id) { rank = max(rank, try visit(app.id)) }
+        for app in apps(within: id) { rank = max(rank, try computeRank(app.id)) }
       }
       trail.removeLast()
       ranks[id] = rank
       return rank
     }
-    for id in apps.keys.sorted() { _ = try visit(id) }
+    for id in apps.keys.sorted() { _ = try computeRank(id) }
     return ranks
   }
 

@@ -42,7 +42,7 @@ struct AppTask {
   }
 
   /// Returns nil without a health check, and while its failures do not count yet.
-  func isHealthy(by checks: Checks?, now: WallTime) -> Bool? {
+  func isHealthy(by checks: AppProbes?, now: WallTime) -> Bool? {
     guard let checks, let grace = checks.graceSeconds, state == .running, let startedAt else {
       return nil
     }
@@ -87,7 +87,7 @@ struct AppTask {
 
   /// Returns the remaining backoff. The node agent reports it only in a message, such as "back-off
   /// 20s restarting".
-  func delaySeconds(after now: WallTime) -> Int {
+  func remainingBackoffSeconds(after now: WallTime) -> Int {
     let words = waiting.message.split(byte: " ")
     guard isDelayed, let failure, words.count > 1, let pause = Duration(goText: String(words[1]))
     else { return 0 }

@@ -5,7 +5,7 @@ import KubeClientCore
 /// The objects that run one version of an app: a Deployment, a Service and claims.
 struct AppWorkload {
   let app: App
-  private(set) var objects: [Object] = []
+  private(set) var objects: [DesiredObject] = []
 
   /// The labels and annotations that identify the objects and their pods.
   enum MetadataKey {
@@ -16,7 +16,7 @@ struct AppWorkload {
     static let digest = "marathon.keelson.dev/digest"
   }
 
-  struct Object {
+  struct DesiredObject {
     let collection: FollowedCollection
     let name: String
     let fields: JSONValue
@@ -38,19 +38,19 @@ struct AppWorkload {
     for volume in distinctVolumes {
       guard let size = volume.claimMebibytes else { continue }
       let resources: JSONValue = ["requests": ["storage": .string("\(size)Mi")]]
-      add(
+      addObject(
         .claims, volume.claimName(of: app.id),
         ["accessModes": ["ReadWriteOnce"], "resources": resources])
     }
     if !task.ports.isEmpty {
-      add(.services, app.id.objectName, ["selector": selector, "ports": .array(servicePorts)])
+      addObject(.services, app.id.objectName, ["selector": selector, "ports": .array(servicePorts)])
     }
     let spec: JSONValue = [
       "replicas": .integer(app.definition.instances), "selector": ["matchLabels": selector],
       "strategy": app.definition.strategy, "revisionHistoryLimit": 1,
-      "template": template(defaultImage: defaultImage),
+      "template": podTemplate(defaultImage: defaultImage),
     ]
-    add(.workloads, app.id.objectName, spec)
+    addObject(.workloads, app.id.objectName, spec)
   }
 
   private var task: TaskTemplate { app.definition.task }
@@ -61,15 +61,15 @@ struct AppWorkload {
     return task.volumes.filter { names.insert($0.name).inserted }
   }
 
-  private mutating func add(_ collection: FollowedCollection, _ name: String, _ spec: JSONValue) {
+  private mutating func addObject(_ collection: FollowedCollection, _ name: String, _ spec: JSONValue) {
     let spec = spec.canonical
     let annotations: JSONValue = [
-      MetadataKey.id: .text(app.id), MetadataKey.digest: .string(spec.text().digest),
+      MetadataKey.id: .optionalString(app.id), MetadataKey.digest: .string(spec.text().digest),
     ]
     let fields: JSONValue = [
       "metadata": ["labels": selector, "annotations": annotations], "spec": spec,
     ]
-    objects.append(Object(collection: collection, name: name, fields: fields))
+    objects.append(DesiredObject(collection: collection, name: name, fields: fields))
   }
 
   private var servicePorts: [JSONValue] {
@@ -85,21 +85,21 @@ struct AppWorkload {
 
   // MARK: - Pod template
 
-  private func template(defaultImage: String) -> JSONValue {
+  private func podTemplate(defaultImage: String) -> JSONValue {
     // Constraints count only the tasks of one version. Otherwise UNIQUE would block an upgrade.
-    let labels = selector.replacing([MetadataKey.version: .text(app.taskVersion.milliseconds)])
+    let labels = selector.replacing([MetadataKey.version: .optionalString(app.taskVersion.milliseconds)])
     let ports = task.ports.map { "\($0.container)" }.joined(separator: ",")
     let sandbox: JSONValue = ["name": "sandbox", "emptyDir": [:]]
     let spec: JSONValue = [
       "containers": [container(image: task.image ?? defaultImage)],
-      "initContainers": task.artifacts.isEmpty ? .null : [fetcher(image: defaultImage)],
+      "initContainers": task.artifacts.isEmpty ? .null : [fetchContainer(image: defaultImage)],
       "volumes": .array([sandbox] + distinctVolumes.map { $0.podVolume(of: app.id) }),
       "automountServiceAccountToken": false, "enableServiceLinks": false,
     ]
     return [
       "metadata": [
         "labels": labels,
-        "annotations": [MetadataKey.id: .text(app.id), MetadataKey.ports: .string(ports)],
+        "annotations": [MetadataKey.id: .optionalString(app.id), MetadataKey.ports: .string(ports)],
       ],
       "spec": spec.replacing(task.podFields).replacing(task.placement.podFields(peers: labels)),
     ]
@@ -124,8 +124,8 @@ struct AppWorkload {
   private var variables: [JSONValue] {
     let identity: [String: JSONValue] = [
       "HOST": ["valueFrom": ["fieldRef": ["fieldPath": "status.podIP"]]],
-      "MARATHON_APP_ID": ["value": .text(app.id)],
-      "MARATHON_APP_VERSION": ["value": .time(app.taskVersion)],
+      "MARATHON_APP_ID": ["value": .optionalString(app.id)],
+      "MARATHON_APP_VERSION": ["value": .marathonTimestamp(app.taskVersion)],
       "MESOS_CONTAINER_NAME": ["valueFrom": ["fieldRef": ["fieldPath": "metadata.name"]]],
       "MESOS_TASK_ID": ["value": .string(app.id.taskPrefix + "$(MESOS_CONTAINER_NAME)")],
     ]
@@ -133,7 +133,7 @@ struct AppWorkload {
       .map { $1.replacing(["name": .string($0)]) }
   }
 
-  private func fetcher(image: String) -> JSONValue {
+  private func fetchContainer(image: String) -> JSONValue {
     let script = task.artifacts.flatMap(\.commands).joined(separator: "\n")
     return [
       "name": "fetch", "image": .string(image),

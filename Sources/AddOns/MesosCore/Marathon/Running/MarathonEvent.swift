@@ -21,14 +21,14 @@ public struct MarathonEvent: Sendable {
 
   /// Encodes the event as a server-sent event (HTML Living Standard §9.2).
   public func encoded(at now: WallTime) -> Bytes {
-    let data = fields.replacing(["eventType": .string(type), "timestamp": .time(now)])
+    let data = fields.replacing(["eventType": .string(type), "timestamp": .marathonTimestamp(now)])
     return Bytes("event: \(type)\r\ndata: \(data.canonical.text())\r\n\r\n")
   }
 }
 
 /// Events are the differences between two reports, so they also cover changes made with kubectl.
-extension MarathonReport {
-  func events(since old: MarathonReport) -> [MarathonEvent] {
+extension MarathonJSONRenderer {
+  func events(since old: MarathonJSONRenderer) -> [MarathonEvent] {
     let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }
     let changed = view.history.deployments.filter {
       running[$0.number] != nil || $0.number >= old.view.history.nextNumber
@@ -38,29 +38,29 @@ extension MarathonReport {
       + changed.flatMap { $0.events(afterSteps: running[$0.number]?.stepsDone ?? 0) }
   }
 
-  private func taskEvents(since old: MarathonReport) -> [MarathonEvent] {
+  private func taskEvents(since old: MarathonJSONRenderer) -> [MarathonEvent] {
     var removed = Dictionary(old.view.allTasks.map { ($0.pod.name, $0) }) { $1 }
     var events: [MarathonEvent] = []
     for task in view.allTasks {
       let before = removed.removeValue(forKey: task.pod.name)
       let failure =
         task.state != .killing && task.failure?.time != before?.failure?.time ? task.failure : nil
-      if let failure { events.append(update(of: task, to: "TASK_FAILED", failure.message)) }
+      if let failure { events.append(statusUpdateEvent(of: task, to: "TASK_FAILED", failure.message)) }
       if task.state != before?.state || failure != nil {
-        events.append(update(of: task, to: task.state.rawValue))
+        events.append(statusUpdateEvent(of: task, to: task.state.rawValue))
       }
       if let isAlive = isHealthy(task), isAlive != before.flatMap(old.isHealthy) {
-        let fields = identity(of: task).replacing([
+        let fields = identityFields(of: task).replacing([
           "instanceId": .string(task.id), "alive": .bool(isAlive),
         ])
         events.append(MarathonEvent("health_status_changed_event", fields))
       }
     }
-    return events + removed.sorted { $0.key < $1.key }.map { update(of: $1, to: "TASK_KILLED") }
+    return events + removed.sorted { $0.key < $1.key }.map { statusUpdateEvent(of: $1, to: "TASK_KILLED") }
   }
 
-  private func update(of task: AppTask, to state: String, _ message: String = "") -> MarathonEvent {
-    let fields = identity(of: task).replacing(addresses(of: task))
+  private func statusUpdateEvent(of task: AppTask, to state: String, _ message: String = "") -> MarathonEvent {
+    let fields = identityFields(of: task).replacing(addressFields(of: task))
     return MarathonEvent(
       "status_update_event",
       fields.replacing(["taskStatus": .string(state), "message": .string(message)]))
@@ -78,7 +78,7 @@ extension Deployment {
         ])
     }
     let changes = Set(apps.keys.map(\.parent)).union(groups.keys).sorted().map {
-      MarathonEvent("group_change_success", ["groupId": .text($0), "version": .time(version)])
+      MarathonEvent("group_change_success", ["groupId": .optionalString($0), "version": .marathonTimestamp(version)])
     }
     return posts + changes + stepEvent("deployment_info", at: 0)
   }
@@ -86,7 +86,7 @@ extension Deployment {
   fileprivate func events(afterSteps reported: Int) -> [MarathonEvent] {
     let progress = (min(reported, stepsDone)..<stepsDone).flatMap { index in
       let ends = steps[index].filter { $0.kind == .stop }.map {
-        MarathonEvent("app_terminated_event", ["appId": .text($0.app)])
+        MarathonEvent("app_terminated_event", ["appId": .optionalString($0.app)])
       }
       return ends + stepEvent("deployment_step_success", at: index)
         + stepEvent("deployment_info", at: index + 1)
@@ -105,8 +105,8 @@ extension Deployment {
   /// clients fail without them.
   private var plan: JSONValue {
     [
-      "id": .string(id), "version": .time(version), "steps": .array(stepsJSON),
-      "original": ["id": "/"], "target": ["id": "/", "version": .time(version)],
+      "id": .string(id), "version": .marathonTimestamp(version), "steps": .array(stepsJSON),
+      "original": ["id": "/"], "target": ["id": "/", "version": .marathonTimestamp(version)],
     ]
   }
 }

@@ -4,8 +4,8 @@ import KubeClientCore
 
 extension MarathonView {
   /// Returns the writes that make the objects match the tree, and advance the deployments.
-  func reconcile() -> ControllerStep {
-    var step = ControllerStep()
+  func reconcile() -> ReconcileResult {
+    var step = ReconcileResult()
     guard corruption == nil else { return step }
     // An app is not changed until its step is reached.
     let waiting = Set(
@@ -29,7 +29,7 @@ extension MarathonView {
     var writes: [PathID: [APIWrite]] = [:]
     for (id, workload) in workloads {
       for object in workload.objects {
-        if let stored = stored(object), object.isApplied(to: stored) || stored.appID != id {
+        if let stored = storedObject(object), object.isApplied(to: stored) || stored.appID != id {
           continue
         }
         writes[id, default: []].append(object.write)

@@ -20,7 +20,7 @@ struct MarathonView {
 
   init(defaultImage: String) { self.defaultImage = defaultImage }
 
-  var tree: Tree { history.tree }
+  var tree: AppTree { history.tree }
 
   var allTasks: [AppTask] { tasks.sorted { $0.key < $1.key }.flatMap(\.value) }
 
@@ -49,7 +49,7 @@ struct MarathonView {
     }
   }
 
-  func stored(_ object: AppWorkload.Object) -> JSONValue? {
+  func storedObject(_ object: AppWorkload.DesiredObject) -> JSONValue? {
     cache.object(of: object.collection, named: object.name)
   }
 
@@ -58,17 +58,17 @@ struct MarathonView {
     guard let stored = cache.object(of: .history, named: deployment.id),
       stored["status"] != deployment.status
     else { return [] }
-    return [.status(deployment.address, deployment.status, observed: stored)]
+    return [.replaceStatus(deployment.address, deployment.status, observed: stored)]
   }
 }
 
 extension FollowedCollection {
-  static let history = Self("keelson.dev/v1", "MarathonDeployment", namespace: Marathon.namespace)
-  static let workloads = Self("apps/v1", "Deployment", namespace: Marathon.namespace)
-  static let services = Self("v1", "Service", namespace: Marathon.namespace)
-  static let claims = Self("v1", "PersistentVolumeClaim", namespace: Marathon.namespace)
+  static let history = Self("keelson.dev/v1", "MarathonDeployment", namespace: MarathonController.namespace)
+  static let workloads = Self("apps/v1", "Deployment", namespace: MarathonController.namespace)
+  static let services = Self("v1", "Service", namespace: MarathonController.namespace)
+  static let claims = Self("v1", "PersistentVolumeClaim", namespace: MarathonController.namespace)
   static let taskPods = Self(
-    "v1", "Pod", namespace: Marathon.namespace, label: AppWorkload.MetadataKey.app)
+    "v1", "Pod", namespace: MarathonController.namespace, label: AppWorkload.MetadataKey.app)
 }
 
 extension JSONValue {

@@ -2,7 +2,7 @@
 ///
 /// It chooses the lowest dominant share: Ghodsi et al., "Dominant Resource Fairness", NSDI 2011. As
 /// in Mesos, demand is not known, and an open offer counts toward the share.
-struct Allocator {
+struct OfferAllocator {
   let pool: Resources
   var candidates: [Candidate]
 
@@ -19,17 +19,17 @@ struct Allocator {
   }
 
   /// Returns the framework that gets the offer, or nil if it is too small or all have declined it.
-  mutating func allocate(_ free: Resources, on node: String) -> String? {
+  mutating func chooseFramework(_ free: Resources, on node: String) -> String? {
     guard free.covers(OfferLimits.offerMin) else { return nil }
     let eligible = candidates.indices.filter { candidates[$0].declined[node]?.covers(free) != true }
-    guard let first = eligible.min(by: { rank(candidates[$0]) < rank(candidates[$1]) }) else {
+    guard let first = eligible.min(by: { sortKey(candidates[$0]) < sortKey(candidates[$1]) }) else {
       return nil
     }
     candidates[first].allocated += free
     return candidates[first].id
   }
 
-  private func rank(_ candidate: Candidate) -> (Int, Double, String) {
+  private func sortKey(_ candidate: Candidate) -> (Int, Double, String) {
     (candidate.isIdle ? 1 : 0, candidate.allocated.dominantShare(of: pool), candidate.id)
   }
 }

@@ -12,8 +12,8 @@ struct FreeNodeCapacity {
   private var isReleasing = false
 
   /// Returns the nodes whose free capacity may be offered now, sorted by name.
-  static func offerable(
-    in cluster: OfferObjects, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
+  static func offerableNodes(
+    in cluster: OffersClusterSnapshot, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
   ) -> [FreeNodeCapacity] {
     var capacities = cluster.openNodes.mapValues { meta, info in
       FreeNodeCapacity(node: meta, free: Resources(info.allocatable), podsLeft: info.podsMax)

@@ -2,13 +2,13 @@ import JSON
 import KubeClientCore
 
 /// Builds the objects of one framework: its record, and the pods of its offers and tasks.
-struct Manifests {
+struct FrameworkManifests {
   let framework: String
-  let cluster: OfferObjects
+  let cluster: OffersClusterSnapshot
   /// The image for tasks that specify none.
   let defaultImage: String
 
-  func record(of info: FrameworkInfo) -> APIWrite {
+  func recordWrite(of info: FrameworkInfo) -> APIWrite {
     .apply(
       FollowedCollection.records.address(of: framework),
       ["metadata": metadata(), "data": info.recordData], manager: "offers")
@@ -17,7 +17,7 @@ struct Manifests {
   /// Returns the write that creates a pod that only reserves capacity. Its image does not exist, so
   /// no container ever starts; the command is for nodes that run pods as processes. It uses the
   /// host network so that it needs no IP address.
-  func reservation(for offer: Offer) -> APIWrite {
+  func reservationPodWrite(for offer: Offer) -> APIWrite {
     let container: JSONValue = [
       "name": "reservation", "image": "keelson.invalid/reservation", "imagePullPolicy": "Never",
       "command": ["sleep", "3600"], "resources": ["requests": offer.resources.quantities],
@@ -29,19 +29,19 @@ struct Manifests {
     ]
     return .create(
       FollowedCollection.pods.address(of: offer.id, in: OfferNames.ownNamespace),
-      ["metadata": metadata(), "spec": pinned(spec, to: offer.node)])
+      ["metadata": metadata(), "spec": pinnedPodSpec(spec, to: offer.node)])
   }
 
-  func pod(of task: MesosTask, running program: TaskSpec) -> APIWrite {
+  func podCreationWrite(of task: MesosTask, running program: TaskSpec) -> APIWrite {
     let variables = ([(name: "MESOS_TASK_ID", value: task.id)] + program.environment).map {
-      name, value -> JSONValue in ["name": .string(name), "value": literal(value)]
+      name, value -> JSONValue in ["name": .string(name), "value": escapingVariables(value)]
     }
     let limits = Resources(memoryBytes: task.resources.memoryBytes)
     let container: JSONValue = [
       "name": "task", "image": .string(program.image ?? defaultImage),
       "imagePullPolicy": program.alwaysPulls ? "Always" : "IfNotPresent",
-      "command": .array(program.command.map(literal)),
-      "args": .array(program.arguments.map(literal)), "env": .array(variables),
+      "command": .array(program.command.map(escapingVariables)),
+      "args": .array(program.arguments.map(escapingVariables)), "env": .array(variables),
       "resources": ["requests": task.resources.quantities, "limits": limits.quantities],
     ]
     let spec: JSONValue = [
@@ -50,7 +50,7 @@ struct Manifests {
     ]
     return .create(
       FollowedCollection.pods.address(of: task.podName, in: OfferNames.taskNamespace),
-      ["metadata": metadata(task: task.id), "spec": pinned(spec, to: task.node)])
+      ["metadata": metadata(task: task.id), "spec": pinnedPodSpec(spec, to: task.node)])
   }
 
   /// The add-on's namespace owns every object, so that disabling the add-on removes them all.
@@ -61,13 +61,13 @@ struct Manifests {
     ]
     return [
       "labels": [OfferNames.frameworkLabel: .string(framework)], "ownerReferences": [owner],
-      "annotations": [OfferNames.taskAnnotation: .text(task)],
+      "annotations": [OfferNames.taskAnnotation: .optionalString(task)],
     ]
   }
 
   /// Pins a pod to a node. Unlike `nodeName`, an affinity ensures that only the scheduler allocates
   /// capacity.
-  private func pinned(_ spec: JSONValue, to node: String) -> JSONValue {
+  private func pinnedPodSpec(_ spec: JSONValue, to node: String) -> JSONValue {
     let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
     let required: JSONValue = ["nodeSelectorTerms": [["matchFields": [name]]]]
     let shared: JSONValue = [
@@ -78,7 +78,7 @@ struct Manifests {
   }
 
   /// Kubernetes expands `$(NAME)` and `$$` in commands and variables, and Mesos does not.
-  private func literal(_ text: String) -> JSONValue {
+  private func escapingVariables(_ text: String) -> JSONValue {
     .string(text.unicodeScalars.map { $0 == "$" ? "$$" : String($0) }.joined())
   }
 }

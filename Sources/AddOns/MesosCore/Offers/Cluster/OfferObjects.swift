@@ -4,7 +4,7 @@ import KubeClientCore
 import Objects
 
 /// The objects that one decision uses, each kind by name.
-struct OfferObjects {
+struct OffersClusterSnapshot {
   private(set) var records: [String: FrameworkInfo] = [:]
   private(set) var reservations: [String: ObservedPod] = [:]
   private(set) var taskPods: [String: ObservedPod] = [:]

@@ -5,19 +5,19 @@ import Objects
 /// Updates a framework from its objects in the cluster, and determines the writes that they still
 /// need.
 extension Framework {
-  mutating func observe(_ cluster: OfferObjects, now: WallTime) {
+  mutating func observe(_ cluster: OffersClusterSnapshot, now: WallTime) {
     if cluster.records[id] != nil { isRecorded = true }
     filters = filters.filter { now < $0.value.expiry }
     for (id, task) in tasks { tasks[id]?.observe(cluster.taskPods[task.podName], now: now) }
 
     let reserving = Set(offers.filter { $0.stage == .reserving }.map(\.id))
-    offers = offers.compactMap { advanced($0, in: cluster, now: now) }
+    offers = offers.compactMap { advancedOffer($0, in: cluster, now: now) }
     let opened = offers.filter { $0.stage == .open && reserving.contains($0.id) }
     if !opened.isEmpty { events.append(.offers(opened, role: info.role)) }
   }
 
   /// Returns the offer in its next stage, or nil if it has ended.
-  private mutating func advanced(_ offer: Offer, in cluster: OfferObjects, now: WallTime)
+  private mutating func advancedOffer(_ offer: Offer, in cluster: OffersClusterSnapshot, now: WallTime)
     -> Offer?
   {
     let pod = cluster.reservations[offer.id]
@@ -42,13 +42,13 @@ extension Framework {
   }
 
   /// Returns the writes for changes that a restart would lose, by object name.
-  func pendingWrites(_ manifests: Manifests) -> [String: APIWrite] {
+  func pendingWrites(_ manifests: FrameworkManifests) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
-    if manifests.cluster.records[id] != info { writes[id] = manifests.record(of: info) }
+    if manifests.cluster.records[id] != info { writes[id] = manifests.recordWrite(of: info) }
     for task in tasks.values {
       if let spec = task.launch {
-        writes[task.podName] = manifests.pod(of: task, running: spec)
-      } else if let pod = manifests.cluster.taskPods[task.podName], task.mustStop(pod) {
+        writes[task.podName] = manifests.podCreationWrite(of: task, running: spec)
+      } else if let pod = manifests.cluster.taskPods[task.podName], task.shouldDeletePod(pod) {
         writes[task.podName] = .delete(pod.address)
       }
     }
@@ -57,7 +57,7 @@ extension Framework {
 
   /// Records that the API server created a task's pod or rejected it, for example because of a
   /// quota. The pod is never created again, even if it is deleted before a decision has seen it.
-  mutating func launchFinished(ofPod name: String, rejection: String?) {
+  mutating func recordLaunchResult(ofPod name: String, rejection: String?) {
     guard let task = tasks.values.first(where: { $0.podName == name && $0.launch != nil }) else {
       return
     }

@@ -36,11 +36,11 @@ struct Framework {
   }
 
   /// The framework as an allocation candidate, or nil if it must not get offers.
-  var candidate: Allocator.Candidate? {
+  var candidate: OfferAllocator.Candidate? {
     guard subscription != nil, isRecorded, !isSuppressed else { return nil }
     let used = tasks.values.filter { !$0.status.isTerminal }.map(\.resources)
     let offered = offers.filter(\.isOutstanding).map(\.resources)
-    return Allocator.Candidate(
+    return OfferAllocator.Candidate(
       id: id, allocated: (used + offered).reduce(.zero, +),
       declined: filters.mapValues(\.resources), isIdle: isIdle)
   }

@@ -23,11 +23,11 @@ extension Master {
         try subscribe(id, with: info, on: call, now: now)
         frameworks[id]?.isSuppressed = isSuppressed
       case .teardown(let id):
-        effects.append(.endStream(try stream(of: id, named: streamID, for: user)))
+        effects.append(.endStream(try subscriberStream(of: id, named: streamID, for: user)))
         frameworks[id] = nil
         pendingCalls.append((call, id, deadline))
       case .act(let action, let id):
-        _ = try stream(of: id, named: streamID, for: user)
+        _ = try subscriberStream(of: id, named: streamID, for: user)
         frameworks[id]?.perform(action, now: now)
         pendingCalls.append((call, id, deadline))
       }
@@ -37,14 +37,14 @@ extension Master {
   }
 
   /// Handles a closed connection. The caller must reconcile afterwards.
-  public mutating func closed(_ call: CallID, now: WallTime) {
+  public mutating func handleConnectionClosed(_ call: CallID, now: WallTime) {
     pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }
     frameworks[id]?.disconnect(now: now)
   }
 
   /// Ends a stream with an ERROR event.
-  mutating func fail(_ stream: CallID, of id: String, _ message: String, now: WallTime) {
+  mutating func failStream(_ stream: CallID, of id: String, _ message: String, now: WallTime) {
     let event = SchedulerEvent.error(message).json(for: id, at: now)
     effects += [.send(stream, events: [event]), .endStream(stream)]
   }
@@ -55,7 +55,7 @@ extension Master {
         "the limit of \(frameworks.count) frameworks has been reached; remove one with TEARDOWN",
         status: 429)
     }
-    let id = random.name(after: info.name)
+    let id = random.uniqueDNSLabel(after: info.name)
     frameworks[id] = Framework(
       id: id, info: info, connection: .disconnected(teardownTime: now), random: random.fork())
     return id
@@ -65,16 +65,16 @@ extension Master {
     _ id: String, with info: FrameworkInfo, on call: CallID, now: WallTime
   ) throws(CallError) {
     let known = try framework(id, for: info.user)
-    let streamID = random.name(after: "stream")
+    let streamID = random.uniqueDNSLabel(after: "stream")
     effects.append(.beginStream(call, streamID: streamID))
-    guard let known else { return fail(call, of: id, Self.removed, now: now) }
-    if let former = known.subscription { fail(former.call, of: id, Self.failedOver, now: now) }
+    guard let known else { return failStream(call, of: id, Self.removed, now: now) }
+    if let former = known.subscription { failStream(former.call, of: id, Self.failedOver, now: now) }
     frameworks[id]?.info = info
     frameworks[id]?.connect(.init(call: call, streamID: streamID, heartbeatTime: now), now: now)
   }
 
   /// Returns the framework's stream, and throws unless the caller is its subscriber.
-  private func stream(of id: String, named streamID: String?, for user: String) throws(CallError)
+  private func subscriberStream(of id: String, named streamID: String?, for user: String) throws(CallError)
     -> CallID
   {
     guard let subscription = try framework(id, for: user)?.subscription else {

@@ -43,18 +43,18 @@ public struct Master: Controller {
   }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
-    -> ControllerStep
+    -> ReconcileResult
   {
-    let cluster = OfferObjects(cache)
+    let cluster = OffersClusterSnapshot(cache)
     if !hasRecovered { recover(from: cluster, now: now) }
-    for id in frameworks.keys.sorted() { advance(id, in: cluster, now: now) }
+    for id in frameworks.keys.sorted() { updateFramework(id, in: cluster, now: now) }
     let retryTimes = createOffers(in: cluster, now: now)
     respondToCalls(in: cluster, now: now)
 
-    var step = ControllerStep()
-    step.plans = writes(in: cluster).mapValues { [$0] }
+    var step = ReconcileResult()
+    step.plans = reconciliationWrites(in: cluster).mapValues { [$0] }
     let times = frameworks.values.flatMap(\.dueTimes) + pendingCalls.map(\.deadline) + retryTimes
-    for time in times where time > now { step.wake(at: time) }
+    for time in times where time > now { step.requeue(at: time) }
     return step
   }
 
@@ -62,11 +62,11 @@ public struct Master: Controller {
     // Any other failure may be transient, so the write is retried.
     guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
     for id in frameworks.keys.sorted() {
-      frameworks[id]?.launchFinished(ofPod: subject, rejection: failure?.description)
+      frameworks[id]?.recordLaunchResult(ofPod: subject, rejection: failure?.description)
     }
   }
 
-  private mutating func recover(from cluster: OfferObjects, now: WallTime) {
+  private mutating func recover(from cluster: OffersClusterSnapshot, now: WallTime) {
     hasRecovered = true
     for (id, info) in cluster.records.sorted(by: { $0.key < $1.key }) {
       let end = now.adding(seconds: max(info.failoverSeconds, OfferLimits.recoverySeconds))
@@ -85,12 +85,12 @@ public struct Master: Controller {
   }
 
   /// Updates one framework and sends its events, or removes it if it has been torn down.
-  private mutating func advance(_ id: String, in cluster: OfferObjects, now: WallTime) {
+  private mutating func updateFramework(_ id: String, in cluster: OffersClusterSnapshot, now: WallTime) {
     guard var framework = frameworks.removeValue(forKey: id) else { return }
     if case .disconnected(let teardownTime) = framework.connection, teardownTime <= now { return }
     let stream = framework.subscription?.call
     if framework.isRecorded, cluster.records[id] == nil {
-      if let stream { fail(stream, of: id, Self.removed, now: now) }
+      if let stream { failStream(stream, of: id, Self.removed, now: now) }
       return
     }
     framework.observe(cluster, now: now)
@@ -100,23 +100,23 @@ public struct Master: Controller {
   }
 
   /// Offers the free resources. Returns the times at which new pods stop blocking offers.
-  private mutating func createOffers(in cluster: OfferObjects, now: WallTime) -> [WallTime] {
+  private mutating func createOffers(in cluster: OffersClusterSnapshot, now: WallTime) -> [WallTime] {
     let all = Array(frameworks.values)
-    var allocator = Allocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
+    var allocator = OfferAllocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
     guard !allocator.candidates.isEmpty else { return [] }
     let pods = cluster.pods().filter { !$0.info.isTerminal }
-    for capacity in FreeNodeCapacity.offerable(in: cluster, pods: pods, beside: all, now: now) {
+    for capacity in FreeNodeCapacity.offerableNodes(in: cluster, pods: pods, beside: all, now: now) {
       let (node, resources) = (capacity.node, capacity.free.offerable)
-      guard let id = allocator.allocate(resources, on: node.name) else { continue }
+      guard let id = allocator.chooseFramework(resources, on: node.name) else { continue }
       let offer = Offer(
-        id: random.name(after: "offer"), node: node.name, nodeLabels: node.labels,
+        id: random.uniqueDNSLabel(after: "offer"), node: node.name, nodeLabels: node.labels,
         resources: resources, expiry: now.adding(seconds: OfferLimits.offerSeconds))
       frameworks[id]?.offers.append(offer)
     }
     return pods.filter(\.isWaiting).compactMap(\.endOfCreationSecond)
   }
 
-  private mutating func respondToCalls(in cluster: OfferObjects, now: WallTime) {
+  private mutating func respondToCalls(in cluster: OffersClusterSnapshot, now: WallTime) {
     let calls = pendingCalls
     pendingCalls = []
     for (call, id, deadline) in calls {
@@ -133,7 +133,7 @@ public struct Master: Controller {
   }
 
   /// Returns the writes that create missing objects and delete orphaned ones, by object name.
-  private func writes(in cluster: OfferObjects) -> [String: APIWrite] {
+  private func reconciliationWrites(in cluster: OffersClusterSnapshot) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
     var desired: Set<String> = []
     for (id, framework) in frameworks {
@@ -141,7 +141,7 @@ public struct Master: Controller {
       for (name, write) in framework.pendingWrites(manifests) { writes[name] = write }
       for offer in framework.offers
       where offer.stage == .reserving && cluster.reservations[offer.id] == nil {
-        writes[offer.id] = manifests.reservation(for: offer)
+        writes[offer.id] = manifests.reservationPodWrite(for: offer)
       }
       desired.formUnion(framework.offers.map(\.id) + framework.tasks.values.map(\.podName))
     }
@@ -155,7 +155,7 @@ public struct Master: Controller {
     return writes
   }
 
-  private func manifests(of id: String, in cluster: OfferObjects) -> Manifests {
-    Manifests(framework: id, cluster: cluster, defaultImage: defaultImage)
+  private func manifests(of id: String, in cluster: OffersClusterSnapshot) -> FrameworkManifests {
+    FrameworkManifests(framework: id, cluster: cluster, defaultImage: defaultImage)
   }
 }

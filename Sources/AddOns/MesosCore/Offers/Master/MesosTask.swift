@@ -16,10 +16,10 @@ struct MesosTask {
   var isKillRequested = false
   var status = TaskStatus(state: .staging)
   /// The unacknowledged update. No further update is sent until it is acknowledged.
-  var update: Update?
+  var update: PendingStatusUpdate?
   var acknowledged = TaskStatus.State.staging
 
-  struct Update {
+  struct PendingStatusUpdate {
     let status: TaskStatus
     let uuid: String
     var sendTime: WallTime
@@ -51,18 +51,18 @@ struct MesosTask {
   }
 
   /// Returns whether the pod must be deleted now. A pod that failed to start must not start later.
-  func mustStop(_ pod: ObservedPod) -> Bool {
+  func shouldDeletePod(_ pod: ObservedPod) -> Bool {
     (isKillRequested || status.isTerminal) && !pod.info.isTerminal && !pod.meta.isBeingDeleted
   }
 
   /// Returns the update that is to be sent now, for the first time or again.
   mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
     if update == nil, status.state != acknowledged, status.state != .staging {
-      let uuid = Base64.encode(Bytes(Hex.digits(random.next())))
+      let uuid = Base64.encode(Bytes(Hex.zeroPadded(random.next())))
       // Frameworks count running tasks, including those that finished before they were seen
       // running.
       let wasMissed = status.state == .finished && acknowledged == .staging
-      update = Update(
+      update = PendingStatusUpdate(
         status: wasMissed ? TaskStatus(state: .running) : status, uuid: uuid, sendTime: now)
     }
     guard let due = update, due.sendTime <= now else { return nil }
@@ -80,7 +80,7 @@ struct MesosTask {
 extension MesosTask {
   init(_ id: String, launching spec: TaskSpec, on node: String, now: WallTime, random: inout PRNG) {
     self.init(
-      id: id, podName: random.name(after: id), node: node, resources: spec.resources,
+      id: id, podName: random.uniqueDNSLabel(after: id), node: node, resources: spec.resources,
       placementDeadline: now.adding(seconds: OfferLimits.placementSeconds), launch: spec)
   }
 

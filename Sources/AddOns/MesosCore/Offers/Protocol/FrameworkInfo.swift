@@ -13,10 +13,10 @@ struct FrameworkInfo: Equatable {
 
 extension FrameworkInfo {
   init(_ info: MessageField, user: String) throws(CallError) {
-    let roles = try info["roles"].repeated() + [info["role"]]
+    let roles = try info["roles"].readRepeated() + [info["role"]]
     self.init(
-      name: try info["name"].name(), user: user,
-      role: try roles.first(where: \.isSet)?.name() ?? "*",
-      failoverSeconds: try info["failover_timeout"].seconds(default: 0))
+      name: try info["name"].readName(), user: user,
+      role: try roles.first(where: \.isSet)?.readName() ?? "*",
+      failoverSeconds: try info["failover_timeout"].readSeconds(default: 0))
   }
 }

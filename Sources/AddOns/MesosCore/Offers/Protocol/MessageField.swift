@@ -15,36 +15,36 @@ extension MessageField {
 
   func error(_ message: String) -> CallError { CallError("\(path) \(message)") }
 
-  func name() throws(CallError) -> String {
+  func readName() throws(CallError) -> String {
     guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {
-      throw expected("a string of 1 to \(OfferLimits.nameBytesMax) bytes")
+      throw expectationError("a string of 1 to \(OfferLimits.nameBytesMax) bytes")
     }
     return text
   }
 
   /// Reads an identifier, which Mesos writes as `{"value": "..."}`.
-  func id() throws(CallError) -> String { try self["value"].name() }
+  func readID() throws(CallError) -> String { try self["value"].readName() }
 
   /// Protobuf's JSON allows a number to be written as a string.
-  func number() throws(CallError) -> Double {
+  func readNumber() throws(CallError) -> Double {
     guard let number = Double(value.string ?? value.text()), number.isFinite, number >= 0 else {
-      throw expected("a non-negative number")
+      throw expectationError("a non-negative number")
     }
     return number
   }
 
   /// Reads a duration, and rounds it up to seconds.
-  func seconds(default fallback: Int64) throws(CallError) -> Int64 {
+  func readSeconds(default fallback: Int64) throws(CallError) -> Int64 {
     guard isSet else { return fallback }
-    return Int64(min(try number(), Double(OfferLimits.secondsMax)).rounded(.up))
+    return Int64(min(try readNumber(), Double(OfferLimits.secondsMax)).rounded(.up))
   }
 
   /// Reads a repeated field, which is empty if it is not set.
-  func repeated() throws(CallError) -> [Self] { isSet ? try list() : [] }
+  func readRepeated() throws(CallError) -> [Self] { isSet ? try list() : [] }
 }
 
 extension JSONValue {
-  static func id(_ text: String) -> JSONValue { ["value": .string(text)] }
+  static func mesosID(_ text: String) -> JSONValue { ["value": .string(text)] }
 
   static func ratio(_ amount: Int64, per unit: Int64) -> JSONValue {
     JSONNumber(Double(amount) / Double(unit)).map { .number($0) } ?? .null

@@ -6,11 +6,11 @@ public enum RecordIO {
   /// Encodes the records as ASCII, because the client `mesoshttp` interprets the length as a
   /// character count.
   public static func encode(_ records: [JSONValue]) -> Bytes {
-    let texts = records.map { escaped($0.text()) }
+    let texts = records.map { escapingNonASCII($0.text()) }
     return Bytes(texts.map { "\($0.utf8.count)\n\($0)" }.joined())
   }
 
-  private static func escaped(_ json: String) -> String {
+  private static func escapingNonASCII(_ json: String) -> String {
     json.utf16.reduce(into: "") { text, unit in
       guard unit >= 0x80 else { return text.unicodeScalars.append(Unicode.Scalar(UInt8(unit))) }
       text += "\\u" + ("00" + String(unit, radix: 16)).suffix(4)

@@ -10,20 +10,20 @@ extension Resources: CustomStringConvertible {
 
   init(list: MessageField) throws(CallError) {
     self.init()
-    for entry in try list.repeated() {
-      let name = try entry["name"].name()
+    for entry in try list.readRepeated() {
+      let name = try entry["name"].readName()
       guard let scalar = Self.scalars.first(where: { $0.name == name }) else {
         if entry["scalar"]["value"].value.int64 == 0 { continue }
         throw entry.error("requests \(name), but only cpus, mem and disk are offered")
       }
-      let requested = try entry["scalar"]["value"].number() * Double(scalar.unit)
+      let requested = try entry["scalar"]["value"].readNumber() * Double(scalar.unit)
       let sum = requested.rounded() + Double(self[keyPath: scalar.amount])
       guard sum <= Double(OfferLimits.amountMax) else { throw entry.error("is too large") }
       self[keyPath: scalar.amount] = Int64(sum)
     }
   }
 
-  func list(allocatedTo role: String) -> JSONValue {
+  func resourcesJSON(allocatedTo role: String) -> JSONValue {
     .array(
       Self.scalars.map { scalar in
         [

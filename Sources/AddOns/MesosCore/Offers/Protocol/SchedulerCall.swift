@@ -29,17 +29,17 @@ enum SchedulerCall {
     } catch {
       throw CallError("the request body is not valid JSON: \(error)")
     }
-    switch try call["type"].name() {
+    switch try call["type"].readName() {
     case "SUBSCRIBE":
       let info = call["subscribe"]["framework_info"]
       self = .subscribe(
         try FrameworkInfo(info, user: user),
-        id: try [info["id"], call["framework_id"]].first(where: \.isSet)?.id(),
+        id: try [info["id"], call["framework_id"]].first(where: \.isSet)?.readID(),
         isSuppressed: call["subscribe"]["suppressed_roles"].isSet)
-    case "TEARDOWN": self = .teardown(framework: try call["framework_id"].id())
+    case "TEARDOWN": self = .teardown(framework: try call["framework_id"].readID())
     case let type:
       self = .act(
-        try Action(type, call[type.lowercased()]), framework: try call["framework_id"].id())
+        try Action(type, call[type.lowercased()]), framework: try call["framework_id"].readID())
     }
   }
 }
@@ -49,28 +49,28 @@ extension SchedulerCall.Action {
     switch type {
     case "ACCEPT", "DECLINE":
       self = .accept(
-        offers: try body["offer_ids"].repeated().map { id throws(CallError) in try id.id() },
-        tasks: try Self.tasks(of: body["operations"]),
-        refuseSeconds: try body["filters"]["refuse_seconds"].seconds(default: 5))
+        offers: try body["offer_ids"].readRepeated().map { id throws(CallError) in try id.readID() },
+        tasks: try Self.tasksToLaunch(of: body["operations"]),
+        refuseSeconds: try body["filters"]["refuse_seconds"].readSeconds(default: 5))
     case "REVIVE": self = .revive
     case "SUPPRESS": self = .suppress
     case "KILL": self = .kill(try TaskReference(body))
     case "ACKNOWLEDGE":
-      self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].string())
-    case "RECONCILE": self = .reconcile(try body["tasks"].repeated().map(TaskReference.init))
+      self = .acknowledge(task: try body["task_id"].readID(), uuid: try body["uuid"].string())
+    case "RECONCILE": self = .reconcile(try body["tasks"].readRepeated().map(TaskReference.init))
     case "REQUEST": self = .request
     default:
       throw CallError("the call \(type) is not supported; run 'keelson help offers' for details")
     }
   }
 
-  private static func tasks(of operations: MessageField) throws(CallError) -> [TaskInfo] {
+  private static func tasksToLaunch(of operations: MessageField) throws(CallError) -> [TaskInfo] {
     var tasks: [TaskInfo] = []
-    for operation in try operations.repeated() {
+    for operation in try operations.readRepeated() {
       guard operation["type"].value == "LAUNCH" else {
         throw operation["type"].error("must be LAUNCH; no other operation is supported")
       }
-      tasks += try operation["launch"]["task_infos"].repeated().map(TaskInfo.init)
+      tasks += try operation["launch"]["task_infos"].readRepeated().map(TaskInfo.init)
     }
     return tasks
   }

@@ -18,21 +18,21 @@ enum SchedulerEvent {
       let interval = JSONValue.integer(OfferLimits.heartbeatSeconds)
       return [
         "type": "SUBSCRIBED",
-        "subscribed": ["framework_id": .id(framework), "heartbeat_interval_seconds": interval],
+        "subscribed": ["framework_id": .mesosID(framework), "heartbeat_interval_seconds": interval],
       ]
     case .offers(let offers, let role):
       let list = offers.map { $0.json(for: framework, role: role) }
       return ["type": "OFFERS", "offers": ["offers": .array(list)]]
-    case .rescind(let offer): return ["type": "RESCIND", "rescind": ["offer_id": .id(offer)]]
+    case .rescind(let offer): return ["type": "RESCIND", "rescind": ["offer_id": .mesosID(offer)]]
     case .update(let task, let status, let node, let uuid):
       let network = status.address.map { address -> JSONValue in
         ["network_infos": [["ip_addresses": [["ip_address": .string(address)]]]]]
       }
       let fields: JSONValue = [
-        "task_id": .id(task), "state": .string(status.state.rawValue),
-        "reason": .text(status.reason?.rawValue), "message": .text(status.message),
-        "source": uuid == nil ? "SOURCE_MASTER" : "SOURCE_EXECUTOR", "uuid": .text(uuid),
-        "agent_id": node.map(JSONValue.id) ?? .null, "container_status": network ?? .null,
+        "task_id": .mesosID(task), "state": .string(status.state.rawValue),
+        "reason": .optionalString(status.reason?.rawValue), "message": .optionalString(status.message),
+        "source": uuid == nil ? "SOURCE_MASTER" : "SOURCE_EXECUTOR", "uuid": .optionalString(uuid),
+        "agent_id": node.map(JSONValue.mesosID) ?? .null, "container_status": network ?? .null,
         "timestamp": .ratio(now.milliseconds, per: 1000),
       ]
       return ["type": "UPDATE", "update": ["status": fields.withoutNulls]]
@@ -48,8 +48,8 @@ extension Offer {
       ["name": .string(name), "type": "TEXT", "text": ["value": .string(value)]]
     }
     return [
-      "id": .id(id), "framework_id": .id(framework), "agent_id": .id(node),
-      "hostname": .string(node), "resources": resources.list(allocatedTo: role),
+      "id": .mesosID(id), "framework_id": .mesosID(framework), "agent_id": .mesosID(node),
+      "hostname": .string(node), "resources": resources.resourcesJSON(allocatedTo: role),
       "attributes": .array(attributes), "allocation_info": ["role": .string(role)],
     ]
   }

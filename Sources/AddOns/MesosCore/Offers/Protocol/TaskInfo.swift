@@ -9,8 +9,8 @@ struct TaskReference {
 
 extension TaskReference {
   init(_ task: MessageField) throws(CallError) {
-    id = try task["task_id"].id()
-    node = try [task["agent_id"], task["slave_id"]].first(where: \.isSet)?.id()
+    id = try task["task_id"].readID()
+    node = try [task["agent_id"], task["slave_id"]].first(where: \.isSet)?.readID()
   }
 }
 

@@ -30,11 +30,11 @@ struct TaskSpec {
     image = try images.first(where: \.isSet)?.string()
     alwaysPulls = docker["force_pull_image"].isSet
     (command, arguments) = try Self.commandLine(task["command"], isDocker: docker.isSet)
-    environment = try task["command"]["environment"]["variables"].repeated().map {
-      variable throws(CallError) in (try variable["name"].name(), try variable["value"].string())
+    environment = try task["command"]["environment"]["variables"].readRepeated().map {
+      variable throws(CallError) in (try variable["name"].readName(), try variable["value"].string())
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
-    let seconds = grace.isSet ? try grace.number() / 1e9 : 3
+    let seconds = grace.isSet ? try grace.readNumber() / 1e9 : 3
     // Without a grace period, a pod's capacity would count as free while it is still running.
     graceSeconds = Int64(min(max(seconds.rounded(.up), 1), Double(OfferLimits.secondsMax)))
   }
@@ -57,7 +57,7 @@ struct TaskSpec {
   {
     let program = command["value"]
     guard command["shell"].value == false else { return (["sh", "-c", try program.string()], []) }
-    let words = try command["arguments"].repeated().map { word throws(CallError) in
+    let words = try command["arguments"].readRepeated().map { word throws(CallError) in
       try word.string()
     }
     guard program.isSet else { return ([], words) }

@@ -28,7 +28,7 @@ struct AlertRoute: Sendable {
   {
     receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
     guard receivers.contains(receiver) else {
-      throw field["receiver"].error("\(GoText.quoted(receiver)) is not defined in spec.receivers")
+      throw field["receiver"].error("\(GoStringFormatting.quoted(receiver)) is not defined in spec.receivers")
     }
     repeatMilliseconds =
       field["repeatInterval"].milliseconds(atLeast: 1000, errors: &errors)
@@ -36,7 +36,7 @@ struct AlertRoute: Sendable {
     let inherited = parent?.groupBy ?? [Self.allLabels]
     groupBy = field["groupBy"].isPresent ? field["groupBy"].elements.map(\.text) : inherited
     matchers = try Self.matchers(of: field)
-    errors += field.ignored(beside: Self.matcherFields + Self.otherFields)
+    errors += field.ignoredMemberErrors(beside: Self.matcherFields + Self.otherFields)
     continues = field["continue"].value == true
     for child in field["routes"].elements {
       do {
@@ -75,7 +75,7 @@ struct AlertRoute: Sendable {
           "unknown field or wrong type; use `matchers: [{name: LABEL, value: VALUE}]`")
       }
     }
-    var matchers = try route["matchers"].elements.map(matcher)
+    var matchers = try route["matchers"].elements.map(parseMatcher)
     for (map, relation) in [("match", LabelMatcher.Relation.equals), ("match_re", .matches)] {
       for label in route[map].names {
         matchers.append(try route[map][label].parsed { try LabelMatcher(label, relation, $0) })
@@ -84,7 +84,7 @@ struct AlertRoute: Sendable {
     return matchers
   }
 
-  private static func matcher(_ field: JSONField) throws(JSONFieldError) -> LabelMatcher {
+  private static func parseMatcher(_ field: JSONField) throws(JSONFieldError) -> LabelMatcher {
     guard field["name"].isPresent else {
       throw field.error("a matcher must have the form {name: ..., value: ...}")
     }

@@ -9,8 +9,8 @@ struct EmailMessage: Sendable {
   let sender: String
   let recipients: [String]
   private let addressFields: [String]
-  private var headers = ["subject": MessageText(default: MessageText.title)]
-  private var parts: [(subtype: String, text: MessageText)] = []
+  private var headers = ["subject": MessageFieldTemplate(default: MessageFieldTemplate.title)]
+  private var parts: [(subtype: String, text: MessageFieldTemplate)] = []
 
   private static let fields = [
     "to", "from", "smarthost", "hello", "authUsername", "authPassword", "authIdentity",
@@ -21,36 +21,36 @@ struct EmailMessage: Sendable {
   ]
 
   init(_ field: JSONField, errors: inout [JSONFieldError]) throws(JSONFieldError) {
-    errors += field.ignored(beside: Self.fields)
+    errors += field.ignoredMemberErrors(beside: Self.fields)
     guard let server = URL(scraping: "http://" + field["smarthost"].text), server.port != nil else {
       throw field["smarthost"].error("expected HOST:PORT, such as smtp.example.com:587")
     }
     self.server = server
     hello = field["hello"].value.string ?? "localhost"
-    guard Self.isWord(hello) else { throw field["hello"].error("expected a host name") }
-    let (from, to) = (try Self.mailboxes(field["from"]), try Self.mailboxes(field["to"]))
+    guard Self.isValidAddressPart(hello) else { throw field["hello"].error("expected a host name") }
+    let (from, to) = (try Self.parseMailboxes(field["from"]), try Self.parseMailboxes(field["to"]))
     (sender, recipients) = (from[0].address, to.map(\.address))
     addressFields = [
       "From: " + from[0].field, "To: " + to.map(\.field).joined(separator: ",\r\n "),
     ]
     for header in field["headers"].elements {
       let name = header["key"].text.lowercased()
-      guard Self.isWord(name), !Self.ownHeaders.contains(name) else {
+      guard Self.isValidAddressPart(name), !Self.ownHeaders.contains(name) else {
         errors.append(header["key"].error("cannot be set").withConsequence("The header is ignored"))
         continue
       }
-      headers[name] = MessageText(
-        header["value"], default: name == "subject" ? MessageText.title : "", errors: &errors)
+      headers[name] = MessageFieldTemplate(
+        header["value"], default: name == "subject" ? MessageFieldTemplate.title : "", errors: &errors)
     }
     parts = [
-      ("plain", MessageText(field["text"], default: MessageText.details, errors: &errors))
+      ("plain", MessageFieldTemplate(field["text"], default: MessageFieldTemplate.details, errors: &errors))
     ]
     if !field["html"].text.isEmpty {
       parts.append(
         (
           "html",
-          MessageText(
-            field["html"], default: "<pre>\(MessageText.details)</pre>", errors: &errors)
+          MessageFieldTemplate(
+            field["html"], default: "<pre>\(MessageFieldTemplate.details)</pre>", errors: &errors)
         ))
     }
   }
@@ -64,12 +64,12 @@ struct EmailMessage: Sendable {
       ]
     for (name, text) in headers.sorted(by: { $0.key < $1.key }) {
       lines.append(
-        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encoded(text.expand(message)))")
+        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encodedHeaderValue(text.expand(message)))")
     }
     lines += ["Content-Type: multipart/alternative; boundary=part", ""]
     for (subtype, template) in parts {
       let text = Array(
-        template.expand(message, escape: MessageText.escaping(subtype == "html" ? "&<>\"'" : ""))
+        template.expand(message, escape: MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : ""))
           .utf8)
       lines += [
         "--part", "Content-Type: text/\(subtype); charset=utf-8",
@@ -83,11 +83,11 @@ struct EmailMessage: Sendable {
   }
 
   /// Parses a comma-separated list of `user@host` or `Name <user@host>`, which is never empty.
-  private static func mailboxes(_ field: JSONField) throws(JSONFieldError) -> [(
+  private static func parseMailboxes(_ field: JSONField) throws(JSONFieldError) -> [(
     address: String, field: String
   )] {
-    try pieces(ofList: field.text).map { pieces throws(JSONFieldError) in
-      guard let address = pieces.last, pieces.count <= 2, isWord(address),
+    try splitEntries(ofList: field.text).map { pieces throws(JSONFieldError) in
+      guard let address = pieces.last, pieces.count <= 2, isValidAddressPart(address),
         address.split(byte: "@").count == 2
       else {
         throw field.error("expected addresses such as ops@example.com, separated by commas")
@@ -98,7 +98,7 @@ struct EmailMessage: Sendable {
 
   /// Splits each entry of a list at its angle brackets. Within quotes, no character is a separator,
   /// and a backslash escapes the next one (RFC 5322 section 3.2.4).
-  private static func pieces(ofList text: String) -> [[String]] {
+  private static func splitEntries(ofList text: String) -> [[String]] {
     var (entries, pieces, piece): ([[String]], [String], [UInt8]) = ([], [], [])
     var (rest, isQuoted) = (Array((text + ",").utf8)[...], false)
     while let byte = rest.popFirst() {
@@ -116,12 +116,12 @@ struct EmailMessage: Sendable {
     return isQuoted ? [[]] : entries
   }
 
-  private static func isWord(_ text: String) -> Bool {
+  private static func isValidAddressPart(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.first != 0x2E
       && text.utf8.allSatisfy { (0x21..<0x7F).contains($0) && !":;<>{}()".utf8.contains($0) }
   }
 
-  private static func encoded(_ text: String) -> String {
+  private static func encodedHeaderValue(_ text: String) -> String {
     let bytes = text.utf8.prefix(900).map { max($0, 0x20) }
     let line = String(String(decoding: bytes, as: UTF8.self).trimmed)
     let isPlain = line.utf8.allSatisfy { $0 < 0x7F && $0 != UInt8(ascii: "?") }

@@ -1,8 +1,8 @@
 public import JSON
 
 /// One entry of a receiver's `webhookConfigs`, `slackConfigs` or `emailConfigs`.
-public struct Integration: Sendable {
-  public let origin: Origin
+public struct ReceiverIntegration: Sendable {
+  public let origin: SourceObjectReference
   /// The entry as written. Its Secrets are read for each notification, so they may change.
   let configuration: JSONValue
   /// The name in the Prometheus Operator's format: `NAMESPACE/CONFIGURATION/RECEIVER`.
@@ -39,14 +39,14 @@ public struct Integration: Sendable {
 
   /// Throws if the entry cannot be used. Non-fatal errors are added to `errors`.
   init(
-    _ field: JSONField, kind: Kind, origin: Origin, receiver name: String, index: Int,
+    _ field: JSONField, kind: Kind, origin: SourceObjectReference, receiver name: String, index: Int,
     errors: inout [JSONFieldError]
   ) throws(JSONFieldError) {
     switch kind {
     case .slack: format = .slack(try SlackMessage(field, errors: &errors))
     case .email: format = .email(try EmailMessage(field, errors: &errors))
     case .webhook:
-      errors += field.ignored(beside: [
+      errors += field.ignoredMemberErrors(beside: [
         "url", "urlSecret", "sendResolved", "maxAlerts", "httpConfig",
       ])
       let url = field["url"].text
@@ -61,7 +61,7 @@ public struct Integration: Sendable {
       "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects", "proxyURL",
       "proxyUrl",
     ]
-    if let fieldError = field["httpConfig"].unsupported(beside: options).first { throw fieldError }
+    if let fieldError = field["httpConfig"].unsupportedMemberErrors(beside: options).first { throw fieldError }
     self.origin = origin
     configuration = field.value
     receiver = "\(origin)/\(name)"

@@ -2,7 +2,7 @@ import JSON
 import PromQL
 
 /// A field of a Slack message or an email, written as an Alertmanager template.
-struct MessageText: Sendable {
+struct MessageFieldTemplate: Sendable {
   private var template: Template?
   private let fallback: String
 
@@ -44,7 +44,7 @@ struct MessageText: Sendable {
   }
 
   /// Returns a function that replaces these ASCII characters with their HTML entities.
-  static func escaping(_ characters: String) -> (String) -> String {
+  static func htmlEscaper(_ characters: String) -> (String) -> String {
     let names: [Unicode.Scalar: String] = ["&": "amp", "<": "lt", ">": "gt"]
     return { text in
       text.unicodeScalars.map {

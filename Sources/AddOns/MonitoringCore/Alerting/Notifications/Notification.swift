@@ -11,8 +11,8 @@ struct Notification {
   let time: Int64
 
   /// Returns the message. Templates get their data from version 4 of Alertmanager's webhook format.
-  func body(for integration: Integration, externalURL: String) -> String {
-    let alerts = firing.map { json($0, end: nil) } + resolved.map { json($0, end: time) }
+  func body(for integration: ReceiverIntegration, externalURL: String) -> String {
+    let alerts = firing.map { alertJSON($0, end: nil) } + resolved.map { alertJSON($0, end: time) }
     let alertsMax: Int? = if case .webhook(let count) = integration.format { count } else { nil }
     let shown = alerts.prefix(alertsMax ?? alerts.count)
     let message: JSONValue = [
@@ -20,8 +20,8 @@ struct Notification {
       "status": firing.isEmpty ? "resolved" : "firing",
       "alerts": .array(Array(shown)),
       "groupLabels": JSONValue(labels: groupLabels),
-      "commonLabels": common(\.labels),
-      "commonAnnotations": common(\.annotations),
+      "commonLabels": commonLabels(\.labels),
+      "commonAnnotations": commonLabels(\.annotations),
       "externalURL": .string(externalURL),
       "version": "4",
       "groupKey": .string("\(integration.receiver):\(groupLabels.fingerprint)"),
@@ -37,7 +37,7 @@ struct Notification {
     }
   }
 
-  private func json(_ alert: Alert, end: Int64?) -> JSONValue {
+  private func alertJSON(_ alert: Alert, end: Int64?) -> JSONValue {
     [
       "status": end == nil ? "firing" : "resolved",
       "labels": JSONValue(labels: alert.labels),
@@ -49,7 +49,7 @@ struct Notification {
     ]
   }
 
-  private func common(_ part: (Alert) -> Labels) -> JSONValue {
+  private func commonLabels(_ part: (Alert) -> Labels) -> JSONValue {
     let all = (firing + resolved).map(part)
     let shared = all[0].pairs.filter { pair in all.allSatisfy { $0[pair.name] == pair.value } }
     return JSONValue(labels: Labels(shared.map { ($0.name, $0.value) }))
@@ -60,7 +60,7 @@ extension Labels {
   /// Alertmanager's fingerprint of an alert: FNV-1a over its label names and values, each
   /// terminated by 0xFF.
   fileprivate var fingerprint: String {
-    Hex.digits(
+    Hex.zeroPadded(
       FNV1a.hash(pairs.flatMap { [$0.name, $0.value] }.flatMap { Array($0.utf8) + [0xFF] }))
   }
 }

@@ -4,10 +4,10 @@ import PromQL
 /// Routes the firing alerts to the outboxes of their integrations. Times are in milliseconds.
 struct Notifier: Sendable {
   /// The outboxes, by integration key.
-  private(set) var outboxes: [String: Outbox]
+  private(set) var outboxes: [String: NotificationOutbox]
   private let externalURL: String
-  private var routings: [Routing] = []
-  private var integrations: [Integration] = []
+  private var routings: [AlertRoutingConfig] = []
+  private var integrations: [ReceiverIntegration] = []
 
   /// The resend interval. An Alertmanager treats an alert as resolved unless it is resent every few
   /// minutes.
@@ -15,7 +15,7 @@ struct Notifier: Sendable {
   /// The statuses that reject the message itself, so that a retry cannot succeed.
   private static let permanentStatuses = [400, 413, 422]
 
-  init(outboxes: [String: Outbox], externalURL: String) {
+  init(outboxes: [String: NotificationOutbox], externalURL: String) {
     self.externalURL = externalURL
     self.outboxes = outboxes
   }
@@ -23,13 +23,13 @@ struct Notifier: Sendable {
   var due: Int64? { integrations.compactMap { outboxes[$0.key]?.due }.min() }
 
   /// The integrations whose notifications do not arrive.
-  var problems: [Problem] {
+  var problems: [OperationalProblem] {
     integrations.compactMap { integration in
       outboxes[integration.key]?.problem.map { reason in
         let origin = integration.origin
-        return Problem(
+        return OperationalProblem(
           .notification,
-          subject: Problem.subject(
+          subject: OperationalProblem.objectSubject(
             "alertmanagerconfig", namespace: origin.namespace, name: origin.name),
           "notifications to \(integration.receiver) do not arrive: \(reason)",
           fix: "check \(integration.path) of that AlertmanagerConfig; see 'keelson help alerts'")
@@ -38,7 +38,7 @@ struct Notifier: Sendable {
   }
 
   /// Replaces the routing. The messages for removed integrations are dropped.
-  mutating func configure(_ routings: [Routing]) {
+  mutating func configure(_ routings: [AlertRoutingConfig]) {
     self.routings = routings
     integrations = routings.flatMap(\.integrations)
     let keys = Set(integrations.map(\.key))
@@ -47,8 +47,8 @@ struct Notifier: Sendable {
 
   /// Updates the outboxes from all firing alerts. Returns whether any state changed that must be
   /// saved.
-  mutating func update(firing: [(alert: Alert, rule: Origin)], now: Int64) -> Bool {
-    var groups: [String: [Labels: Outbox.Group]] = [:]
+  mutating func update(firing: [(alert: Alert, rule: SourceObjectReference)], now: Int64) -> Bool {
+    var groups: [String: [Labels: NotificationOutbox.AlertGroup]] = [:]
     for (alert, rule) in firing {
       for (integration, route) in routings.flatMap({ $0.destinations(of: alert.labels, from: rule) }
       ) {
@@ -56,28 +56,28 @@ struct Notifier: Sendable {
           integration.isAlertmanager
           ? ([:], Self.alertmanagerRepeatMilliseconds)
           : (route.groupLabels(of: alert.labels), route.repeatMilliseconds)
-        let empty = Outbox.Group(repeatMilliseconds: interval)
+        let empty = NotificationOutbox.AlertGroup(repeatMilliseconds: interval)
         groups[integration.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
       }
     }
     // A configuration with an invalid root route gets no alerts, which must not be treated as
     // resolved.
     let changes = routings.filter(\.hasRoutes).flatMap(\.integrations).map {
-      outboxes[$0.key, default: Outbox()].update(
+      outboxes[$0.key, default: NotificationOutbox()].update(
         to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)
     }
     return changes.contains(true)
   }
 
-  mutating func posts(now: Int64) -> [Ruler.Effect] {
+  mutating func startDuePosts(now: Int64) -> [Ruler.Effect] {
     integrations.compactMap { integration in
-      outboxes[integration.key]?.post(now: now).map { .post($0, to: integration) }
+      outboxes[integration.key]?.startDuePost(now: now).map { .post($0, to: integration) }
     }
   }
 
   /// Handles the result of a notification. Only the first of consecutive failures returns a
   /// warning.
-  mutating func finish(_ integration: Integration, _ result: Integration.DeliveryResult, now: Int64)
+  mutating func handleDeliveryResult(_ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64)
     -> AlertingWarning?
   {
     func warning(_ text: String) -> AlertingWarning {
@@ -85,25 +85,25 @@ struct Notifier: Sendable {
         origin: integration.origin, reason: .notificationFailed,
         message: "\(integration.path): \(text)")
     }
-    func drop(_ reason: String) -> AlertingWarning {
-      outboxes[integration.key]?.advance(rejection: reason)
+    func dropNotification(_ reason: String) -> AlertingWarning {
+      outboxes[integration.key]?.removePostedMessage(rejection: reason)
       return warning("\(reason); the notification was dropped")
     }
     let reason: String
     var retryAfter: Duration?
     switch result {
     case .status(200..<300), .delivered:
-      outboxes[integration.key]?.advance()
+      outboxes[integration.key]?.removePostedMessage()
       return nil
     case .status(let status) where Self.permanentStatuses.contains(status):
-      return drop("the webhook returned HTTP status \(status)")
-    case .rejected(let reason): return drop(reason)
+      return dropNotification("the webhook returned HTTP status \(status)")
+    case .rejected(let reason): return dropNotification(reason)
     case .delayed(let status, let delay):
       (reason, retryAfter) = ("the webhook returned HTTP status \(status)", delay)
     case .status(let status): reason = "the webhook returned HTTP status \(status)"
     case .failure(let text): reason = text
     }
-    let isFirst = outboxes[integration.key]?.fail(reason, retryAfter: retryAfter, now: now) == true
+    let isFirst = outboxes[integration.key]?.recordFailure(reason, retryAfter: retryAfter, now: now) == true
     return isFirst ? warning("\(reason); the notification will be retried") : nil
   }
 }

@@ -5,9 +5,9 @@ import PromQL
 ///
 /// Messages are sent one at a time and in order, so an alert never resolves before it has fired.
 /// Times are in milliseconds since 1970.
-struct Outbox: Sendable {
+struct NotificationOutbox: Sendable {
   /// The groups of firing alerts as last notified, by their labels.
-  private(set) var groups: [Labels: Group] = [:]
+  private(set) var groups: [Labels: AlertGroup] = [:]
   private(set) var messages: [String] = []
   private var queuedBytes = 0
   private var isPosting = false
@@ -18,7 +18,7 @@ struct Outbox: Sendable {
   /// until the next delivery.
   private(set) var problem: String?
 
-  struct Group {
+  struct AlertGroup {
     var alerts: [Labels: Alert] = [:]
     var repeatMilliseconds: Int64?
     var notifiedAt: Int64 = 0
@@ -30,7 +30,7 @@ struct Outbox: Sendable {
   private static let retryMillisecondsMax: Int64 = 60_000
   private static let requestedDelayMax = Duration.seconds(3600)
 
-  init(groups: [Labels: Group] = [:], messages: [String] = []) {
+  init(groups: [Labels: AlertGroup] = [:], messages: [String] = []) {
     self.groups = groups
     self.messages = messages
     queuedBytes = messages.reduce(0) { $0 + $1.utf8.count }
@@ -41,14 +41,14 @@ struct Outbox: Sendable {
   /// Queues a message for each group that has changed since its last notification, or is due for a
   /// repeat. Returns whether any state changed that must be saved.
   mutating func update(
-    to current: [Labels: Group], for integration: Integration, externalURL: String, now: Int64
+    to current: [Labels: AlertGroup], for integration: ReceiverIntegration, externalURL: String, now: Int64
   ) -> Bool {
     // Do not queue repeats for an integration that is down.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
     for labels in Set(groups.keys).union(current.keys).sorted() where queuedBytes < Self.bytesMax {
-      let old = groups[labels] ?? Group()
-      var new = current[labels] ?? Group()
+      let old = groups[labels] ?? AlertGroup()
+      var new = current[labels] ?? AlertGroup()
       let cleared = old.alerts.filter { new.alerts[$0.key] == nil }
       let resolved = integration.sendsResolved ? cleared.valuesByKey : []
       let hasUpdate = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
@@ -72,7 +72,7 @@ struct Outbox: Sendable {
   }
 
   /// Returns the message that is to be posted now. `advance` or `fail` must follow.
-  mutating func post(now: Int64) -> String? {
+  mutating func startDuePost(now: Int64) -> String? {
     let isClockSetBack = retryAt > now + max(retryMilliseconds, Self.retryMillisecondsMax)
     guard let due, due <= now || isClockSetBack else { return nil }
     isPosting = true
@@ -80,7 +80,7 @@ struct Outbox: Sendable {
   }
 
   /// Removes the message that was posted. `rejection` is the reason why it was not delivered.
-  mutating func advance(rejection: String? = nil) {
+  mutating func removePostedMessage(rejection: String? = nil) {
     guard isPosting else { return }
     problem = rejection
     queuedBytes -= messages.removeFirst().utf8.count
@@ -89,7 +89,7 @@ struct Outbox: Sendable {
 
   /// Records a failure, and doubles the retry delay. Returns whether it is the first consecutive
   /// failure.
-  mutating func fail(_ reason: String, retryAfter: Duration?, now: Int64) -> Bool {
+  mutating func recordFailure(_ reason: String, retryAfter: Duration?, now: Int64) -> Bool {
     retryMilliseconds = max(
       min(Self.retryMillisecondsMax, 1000 << min(failures, 16)),
       min(retryAfter ?? .zero, Self.requestedDelayMax).milliseconds)

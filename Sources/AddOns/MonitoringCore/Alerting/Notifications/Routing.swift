@@ -2,17 +2,17 @@ import JSON
 import PromQL
 
 /// One AlertmanagerConfig: its route tree, and the integrations of its receivers.
-struct Routing: Sendable {
-  let origin: Origin
-  private var receivers: [String: [Integration]] = [:]
+struct AlertRoutingConfig: Sendable {
+  let origin: SourceObjectReference
+  private var receivers: [String: [ReceiverIntegration]] = [:]
   private var root: AlertRoute?
 
   /// Reads the valid parts, and adds errors for the rest to `errors`.
   init(_ object: JSONValue, errors: inout [JSONFieldError]) {
-    origin = Origin(object)
+    origin = SourceObjectReference(object)
     let spec = JSONField(object["spec"], path: "spec")
-    errors += spec.ignored(beside: ["route", "receivers"])
-    for receiver in spec["receivers"].elements { add(receiver, errors: &errors) }
+    errors += spec.ignoredMemberErrors(beside: ["route", "receivers"])
+    for receiver in spec["receivers"].elements { addReceiver(receiver, errors: &errors) }
     do {
       root = try AlertRoute(
         spec["route"], below: nil, receivers: Set(receivers.keys), errors: &errors)
@@ -22,12 +22,12 @@ struct Routing: Sendable {
   }
 
   var hasRoutes: Bool { root != nil }
-  var integrations: [Integration] { receivers.valuesByKey.flatMap { $0 } }
+  var integrations: [ReceiverIntegration] { receivers.valuesByKey.flatMap { $0 } }
 
   /// Lists where an alert is sent. A namespace receives the alerts about it, and those of its own
   /// rules.
-  func destinations(of labels: Labels, from rule: Origin) -> [(
-    integration: Integration, route: AlertRoute
+  func destinations(of labels: Labels, from rule: SourceObjectReference) -> [(
+    integration: ReceiverIntegration, route: AlertRoute
   )] {
     let audience = [labels["namespace"], rule.namespace]
     guard let root, origin.isPrivileged || audience.contains(origin.namespace) else { return [] }
@@ -36,15 +36,15 @@ struct Routing: Sendable {
     }
   }
 
-  private mutating func add(_ receiver: JSONField, errors: inout [JSONFieldError]) {
+  private mutating func addReceiver(_ receiver: JSONField, errors: inout [JSONFieldError]) {
     let name = receiver["name"].text
-    var integrations: [Integration] = []
-    errors += receiver.ignored(beside: ["name"] + Integration.Kind.allCases.map(\.rawValue))
-    for kind in Integration.Kind.allCases {
+    var integrations: [ReceiverIntegration] = []
+    errors += receiver.ignoredMemberErrors(beside: ["name"] + ReceiverIntegration.Kind.allCases.map(\.rawValue))
+    for kind in ReceiverIntegration.Kind.allCases {
       for (index, field) in receiver[kind.rawValue].elements.enumerated() {
         do {
           integrations.append(
-            try Integration(
+            try ReceiverIntegration(
               field, kind: kind, origin: origin, receiver: name, index: index, errors: &errors))
         } catch {
           errors.append(

@@ -8,7 +8,7 @@ public struct SMTPSession: Sendable {
     case send(String)
     /// Perform the TLS handshake, and then send this text.
     case startTLS(thenSend: String)
-    case finish(Integration.DeliveryResult)
+    case finish(ReceiverIntegration.DeliveryResult)
   }
 
   public let encryption: Encryption
@@ -32,18 +32,18 @@ public struct SMTPSession: Sendable {
   /// Returns nil while the server's reply is incomplete.
   public mutating func receive(_ bytes: Bytes) -> Action? {
     input += bytes.array
-    guard input.count <= Self.replyBytesMax else { return failure("sent a reply that is too long") }
+    guard input.count <= Self.replyBytesMax else { return failureAction("sent a reply that is too long") }
     guard input.last == 0x0A else { return nil }
     let lines = input.split { $0 == 0x0A || $0 == 0x0D }
     guard let last = lines.last, last.dropFirst(3).first != UInt8(ascii: "-") else { return nil }
     input = []
     guard let code = Int(String(decoding: last.prefix(3), as: UTF8.self)) else {
-      return failure("did not send an SMTP reply")
+      return failureAction("did not send an SMTP reply")
     }
     guard (200..<(state == .commands ? 400 : 300)).contains(code) else {
       let reason =
         "the mail server replied "
-        + GoText.quoted(String(decoding: last.prefix(200), as: UTF8.self))
+        + GoStringFormatting.quoted(String(decoding: last.prefix(200), as: UTF8.self))
       return .finish(
         state == .message && code >= 500 ? .rejected(reason: reason) : .failure(reason: reason))
     }
@@ -54,18 +54,18 @@ public struct SMTPSession: Sendable {
       return startsTLS ? .startTLS(thenSend: hello) : .send(hello)
     case .hello:
       let words = lines.dropFirst().flatMap { $0.dropFirst(4).split(separator: 0x20) }
-      return begin(extensions: Set(words.map { String(decoding: $0, as: UTF8.self).uppercased() }))
-    case .commands: return next()
+      return beginTransaction(extensions: Set(words.map { String(decoding: $0, as: UTF8.self).uppercased() }))
+    case .commands: return sendNextCommand()
     case .message: return .finish(.delivered)
     }
   }
 
-  private mutating func begin(extensions: Set<String>) -> Action {
+  private mutating func beginTransaction(extensions: Set<String>) -> Action {
     if encryption == .startTLS, !isEncrypted {
       state = .startTLS
       return extensions.contains("STARTTLS")
         ? .send("STARTTLS\r\n")
-        : failure("does not offer STARTTLS; set requireTLS: false to send without encryption")
+        : failureAction("does not offer STARTTLS; set requireTLS: false to send without encryption")
     }
     if let (identity, username, password) = login {
       if extensions.contains("PLAIN") {
@@ -73,20 +73,20 @@ public struct SMTPSession: Sendable {
       } else if extensions.contains("LOGIN") {
         commands = ["AUTH LOGIN"] + [username, password].map { Base64.encode(Bytes($0)) }
       } else {
-        return failure("offers neither AUTH PLAIN nor AUTH LOGIN")
+        return failureAction("offers neither AUTH PLAIN nor AUTH LOGIN")
       }
     }
     commands +=
       ["MAIL FROM:<\(envelope.sender)>"] + envelope.recipients.map { "RCPT TO:<\($0)>" } + ["DATA"]
-    return next()
+    return sendNextCommand()
   }
 
-  private mutating func next() -> Action {
+  private mutating func sendNextCommand() -> Action {
     state = commands.isEmpty ? .message : .commands
     return .send((commands.isEmpty ? message + "\r\n." : commands.removeFirst()) + "\r\n")
   }
 
-  private func failure(_ text: String) -> Action {
+  private func failureAction(_ text: String) -> Action {
     .finish(.failure(reason: "the mail server " + text))
   }
 }

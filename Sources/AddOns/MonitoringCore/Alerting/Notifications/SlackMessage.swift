@@ -2,8 +2,8 @@ import JSON
 
 /// The templates of a `slackConfigs` entry, which produce the request that Alertmanager sends.
 struct SlackMessage: Sendable {
-  private var texts: [String: MessageText] = [:]
-  private var fields: [(title: MessageText, value: MessageText, isShort: Bool)] = []
+  private var texts: [String: MessageFieldTemplate] = [:]
+  private var fields: [(title: MessageFieldTemplate, value: MessageFieldTemplate, isShort: Bool)] = []
   private let linksNames: Bool
 
   /// The names in the configuration, with those in Slack's API.
@@ -17,7 +17,7 @@ struct SlackMessage: Sendable {
   ]
   private static let markup: Set = ["title", "pretext", "text", "fallback", "footer"]
   private static let defaults = [
-    "title": MessageText.title, "fallback": MessageText.title, "text": MessageText.details,
+    "title": MessageFieldTemplate.title, "fallback": MessageFieldTemplate.title, "text": MessageFieldTemplate.details,
     "color": #"{{ if eq .Status "firing" }}danger{{ else }}good{{ end }}"#,
   ]
 
@@ -27,19 +27,19 @@ struct SlackMessage: Sendable {
         "expected {name: SECRET, key: KEY} of a Secret with the Slack URL")
     }
     let names = Self.envelope.keys.sorted() + Self.attachment.keys.sorted()
-    errors += field.ignored(
+    errors += field.ignoredMemberErrors(
       beside: ["apiURL", "sendResolved", "httpConfig", "fields", "shortFields", "linkNames"] + names
     )
     for name in names {
-      texts[name] = MessageText(
+      texts[name] = MessageFieldTemplate(
         field[name], default: Self.defaults[name] ?? "", errors: &errors)
     }
     for entry in field["fields"].elements {
       let isShort = entry["short"].value.bool ?? field["shortFields"].value.bool ?? false
       fields.append(
         (
-          MessageText(entry["title"], errors: &errors),
-          MessageText(entry["value"], errors: &errors), isShort
+          MessageFieldTemplate(entry["title"], errors: &errors),
+          MessageFieldTemplate(entry["value"], errors: &errors), isShort
         ))
     }
     linksNames = field["linkNames"].value == true
@@ -47,8 +47,8 @@ struct SlackMessage: Sendable {
 
   func body(for message: JSONValue) -> String {
     // Otherwise a label such as <!channel> would notify everyone.
-    let escape = MessageText.escaping("&<>")
-    func expand(_ names: [String: String]) -> JSONObject {
+    let escape = MessageFieldTemplate.htmlEscaper("&<>")
+    func expandFields(_ names: [String: String]) -> JSONObject {
       var result = JSONObject()
       for (name, wireName) in names.sorted(by: <) {
         let text = texts[name]?.expand(message) { Self.markup.contains(name) ? escape($0) : $0 }
@@ -56,7 +56,7 @@ struct SlackMessage: Sendable {
       }
       return result
     }
-    var (request, attachment) = (expand(Self.envelope), expand(Self.attachment))
+    var (request, attachment) = (expandFields(Self.envelope), expandFields(Self.attachment))
     attachment["mrkdwn_in"] = ["fallback", "pretext", "text"]
     let entries: [JSONValue] = fields.map {
       [

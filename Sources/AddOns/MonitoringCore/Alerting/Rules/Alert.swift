@@ -26,8 +26,8 @@ struct Alert: Equatable, Sendable {
   }
 
   /// Returns a rule's alerts after an evaluation that produced `found`, sorted by their labels.
-  static func advance(
-    _ known: [Alert], found: [Alert], by rule: MonitoringRule.Compiled, at time: Int64
+  static func updatedAlerts(
+    _ known: [Alert], found: [Alert], by rule: MonitoringRule.CompiledRule, at time: Int64
   )
     -> [Alert]
   {

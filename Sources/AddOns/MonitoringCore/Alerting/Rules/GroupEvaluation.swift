@@ -22,7 +22,7 @@ public struct GroupEvaluation: Sendable {
   /// Evaluates the rules in order. Each rule sees the samples that earlier rules recorded. A rule
   /// that fails keeps its alerts unchanged.
   public func run(over stored: some SeriesSource) -> Outcome {
-    var source = OverlaidSource(stored: stored, time: queryTime)
+    var source = OverlaySeriesSource(stored: stored, time: queryTime)
     var state = GroupState(evaluatedAt: time)
     for rule in group.rules {
       var ruleState = before.rules[rule.key] ?? RuleState()
@@ -42,12 +42,12 @@ public struct GroupEvaluation: Sendable {
     return Outcome(groupKey: group.key, state: state, samples: source.samples)
   }
 
-  private func evaluate(_ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaidSource)
+  private func evaluate(_ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaySeriesSource)
     throws
     -> [(labels: Labels, value: Double)]
   {
     let compiled = try rule.compiled.get()
-    let vector = try vector(of: compiled.query, over: source)
+    let vector = try evaluateVector(of: compiled.query, over: source)
     let maximum = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
     let limit = group.limit > 0 ? min(group.limit, maximum) : maximum
     guard vector.count <= limit else { throw RuleFailure.tooMany(vector.count, limit: limit) }
@@ -61,15 +61,15 @@ public struct GroupEvaluation: Sendable {
     }
     let query = querier(over: source)
     let found = try vector.map {
-      try alert(named: rule.name, compiled, for: $0, query: query, budget: &budget)
+      try makeAlert(named: rule.name, compiled, for: $0, query: query, budget: &budget)
     }
     try Self.checkDistinct(found.map(\.labels))
-    alerts = Alert.advance(alerts, found: found, by: compiled, at: time)
+    alerts = Alert.updatedAlerts(alerts, found: found, by: compiled, at: time)
     return alerts.map { ($0.series, 1) }
   }
 
-  private func alert(
-    named name: String, _ rule: MonitoringRule.Compiled, for series: TimeSeries,
+  private func makeAlert(
+    named name: String, _ rule: MonitoringRule.CompiledRule, for series: TimeSeries,
     query: @escaping Template.Querier, budget: inout ByteBudget
   ) throws -> Alert {
     try budget.consume(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
@@ -93,16 +93,16 @@ public struct GroupEvaluation: Sendable {
 
   /// Returns the query function for one rule's templates. They share a query limit, because
   /// templates may query in loops.
-  private func querier(over source: OverlaidSource) -> Template.Querier {
+  private func querier(over source: OverlaySeriesSource) -> Template.Querier {
     var queryCount = 0
     return { text in
       queryCount += 1
       guard queryCount <= RuleFailure.queriesMax else { throw RuleFailure.tooManyQueries }
-      return try vector(of: Query(text), over: source)
+      return try evaluateVector(of: Query(text), over: source)
     }
   }
 
-  private func vector(of query: Query, over source: OverlaidSource) throws -> [TimeSeries] {
+  private func evaluateVector(of query: Query, over source: OverlaySeriesSource) throws -> [TimeSeries] {
     switch try query.evaluate(at: queryTime, over: source) {
     case .vector(let vector): vector
     case .scalar(let value):

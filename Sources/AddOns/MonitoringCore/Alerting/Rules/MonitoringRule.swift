@@ -14,9 +14,9 @@ struct MonitoringRule: Sendable {
   let annotations: Labels
   /// The key that identifies the rule's alerts across edits. It is unique within the group.
   var key: String
-  let compiled: Result<Compiled, JSONFieldError>
+  let compiled: Result<CompiledRule, JSONFieldError>
 
-  struct Compiled {
+  struct CompiledRule {
     let query: Query
     /// The path at which the monitor shows the query's result.
     let link: String
@@ -42,12 +42,12 @@ struct MonitoringRule: Sendable {
   }
 
   private static func compile(_ rule: JSONField, in group: JSONField) throws(JSONFieldError)
-    -> Compiled
+    -> CompiledRule
   {
     guard rule["record"].text.isEmpty != rule["alert"].text.isEmpty else {
       throw rule.error("exactly one of 'record' and 'alert' must be set")
     }
-    var compiled = Compiled(
+    var compiled = CompiledRule(
       query: try rule["expr"].parsed { try Query($0) },
       link: Template.tableLink(to: rule["expr"].text),
       forMilliseconds: try rule["for"].milliseconds() ?? 0,
@@ -56,9 +56,9 @@ struct MonitoringRule: Sendable {
       throw rule["expr"].error(
         "must return an instant vector, not a \(compiled.query.type.rawValue)")
     }
-    for labels in [group["labels"], rule["labels"]] { try checkNames(of: labels) }
+    for labels in [group["labels"], rule["labels"]] { try checkLabelNames(of: labels) }
     if rule["alert"].text.isEmpty {
-      try checkRecording(rule)
+      try checkRecordingRule(rule)
     } else {
       compiled.labels = try templates(in: group["labels"]) + templates(in: rule["labels"])
       compiled.annotations = try templates(in: rule["annotations"])
@@ -66,15 +66,15 @@ struct MonitoringRule: Sendable {
     return compiled
   }
 
-  private static func checkNames(of labels: JSONField) throws(JSONFieldError) {
-    for name in labels.names where !Labels.isPlain(name: name) || name == Labels.metricName {
+  private static func checkLabelNames(of labels: JSONField) throws(JSONFieldError) {
+    for name in labels.names where !Labels.isValidUnquoted(name: name) || name == Labels.metricName {
       throw labels.error(
-        "\(GoText.quoted(name)) is not a valid label name; use letters, digits and underscores")
+        "\(GoStringFormatting.quoted(name)) is not a valid label name; use letters, digits and underscores")
     }
   }
 
-  private static func checkRecording(_ rule: JSONField) throws(JSONFieldError) {
-    guard Labels.isPlain(name: rule["record"].text, allowsColons: true) else {
+  private static func checkRecordingRule(_ rule: JSONField) throws(JSONFieldError) {
+    guard Labels.isValidUnquoted(name: rule["record"].text, allowsColons: true) else {
       throw rule["record"].error(
         "the value is not a valid metric name; use letters, digits, underscores and colons")
     }

@@ -2,7 +2,7 @@ import PromQL
 
 /// The stored samples, overlaid with those that a group's rules have produced so far in one
 /// evaluation.
-struct OverlaidSource: SeriesSource {
+struct OverlaySeriesSource: SeriesSource {
   private let stored: any SeriesSource
   private let time: Int64
   /// The new values, by the metric's name and then by series.

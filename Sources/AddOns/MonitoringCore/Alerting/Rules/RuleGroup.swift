@@ -2,7 +2,7 @@ import JSON
 
 /// Rules that are evaluated together, one after another, at a fixed interval.
 struct RuleGroup: Sendable {
-  let origin: Origin
+  let origin: SourceObjectReference
   let name: String
   let intervalMilliseconds: Int64
   /// How far in the past the rules are evaluated, so that late samples have arrived.
@@ -18,12 +18,12 @@ struct RuleGroup: Sendable {
 
   /// Reads a PrometheusRule. An invalid interval does not remove a group, because that would
   /// resolve its alerts.
-  static func groups(in object: JSONValue, errors: inout [JSONFieldError]) -> [RuleGroup] {
+  static func parseGroups(in object: JSONValue, errors: inout [JSONFieldError]) -> [RuleGroup] {
     var groups: [RuleGroup] = []
     var names: Set = [""]
     for field in JSONField(object["spec"], path: "spec")["groups"].elements {
       if names.insert(field["name"].text).inserted {
-        groups.append(RuleGroup(field, origin: Origin(object), errors: &errors))
+        groups.append(RuleGroup(field, origin: SourceObjectReference(object), errors: &errors))
       } else {
         let fieldError = field["name"].error("each group must have a unique name")
         errors.append(fieldError.withConsequence("This group is not evaluated"))
@@ -32,8 +32,8 @@ struct RuleGroup: Sendable {
     return groups
   }
 
-  private init(_ group: JSONField, origin: Origin, errors: inout [JSONFieldError]) {
-    errors += group.ignored(beside: Self.fields)
+  private init(_ group: JSONField, origin: SourceObjectReference, errors: inout [JSONFieldError]) {
+    errors += group.ignoredMemberErrors(beside: Self.fields)
     self.origin = origin
     name = group["name"].text
     intervalMilliseconds =
@@ -42,7 +42,7 @@ struct RuleGroup: Sendable {
     limit = Int(group["limit"].value.int64 ?? 0)
     var counts: [String: Int] = [:]
     for field in group["rules"].elements {
-      errors += field.ignored(beside: MonitoringRule.fields)
+      errors += field.ignoredMemberErrors(beside: MonitoringRule.fields)
       var rule = MonitoringRule(field, in: group)
       let earlier = counts[rule.key] ?? 0
       counts[rule.key] = earlier + 1

@@ -37,7 +37,7 @@ struct ScheduledGroup: Sendable {
   }
 
   /// Records an evaluation's result, and returns a warning for each rule that has started to fail.
-  mutating func finish(with result: GroupState, now: Int64) -> [AlertingWarning] {
+  mutating func finishEvaluation(with result: GroupState, now: Int64) -> [AlertingWarning] {
     elapsedMilliseconds = now - (runningSince ?? now)
     (state, runningSince) = (result, nil)
     defer { failing = Set(result.rules.filter { $0.value.failure != nil }.keys) }

@@ -5,7 +5,7 @@ import Objects
 
 /// The passwords, tokens and certificates that a monitor's endpoint or a webhook reads from the
 /// Secrets and ConfigMaps of its own namespace.
-struct Credentials {
+struct EndpointCredentials {
   private let endpoint: JSONValue
   private let objects: ClusterObjects
   private var references: [Purpose: Reference] = [:]
@@ -33,12 +33,12 @@ struct Credentials {
     of json: JSONValue, urlSecret: JSONValue? = nil, namespace: String, in objects: ClusterObjects
   ) {
     func reference(_ selector: JSONValue?, kind: String = "Secret") -> Reference? {
-      guard let selector, !selector.text("name").isEmpty else { return nil }
+      guard let selector, !selector.stringAtPath("name").isEmpty else { return nil }
       return Reference(
-        kind: kind, namespace: namespace, name: selector.text("name"),
-        key: selector.text("key"))
+        kind: kind, namespace: namespace, name: selector.stringAtPath("name"),
+        key: selector.stringAtPath("key"))
     }
-    func either(_ choice: JSONValue?) -> Reference? {
+    func secretOrConfigMapReference(_ choice: JSONValue?) -> Reference? {
       reference(choice?["secret"]) ?? reference(choice?["configMap"], kind: "ConfigMap")
     }
     self.endpoint = json
@@ -48,17 +48,17 @@ struct Credentials {
     references[.password] = reference(json["basicAuth"]?["password"] ?? json["authPassword"])
     references[.token] =
       reference(json["authorization"]?["credentials"]) ?? reference(json["bearerTokenSecret"])
-    references[.ca] = either(json["tlsConfig"]?["ca"])
-    references[.certificate] = either(json["tlsConfig"]?["cert"])
+    references[.ca] = secretOrConfigMapReference(json["tlsConfig"]?["ca"])
+    references[.certificate] = secretOrConfigMapReference(json["tlsConfig"]?["cert"])
     references[.key] = reference(json["tlsConfig"]?["keySecret"])
   }
 
   /// The collections that must be listed before `apply` is called.
   var paths: Set<String> { Set(references.values.map(\.path)) }
 
-  func apply(_ settings: inout ScrapeSettings) throws(DiscoveryError) {
-    settings.authorization = try authorization()
-    let serverName = endpoint.text("tlsConfig", "serverName")
+  func applyToSettings(_ settings: inout ScrapeSettings) throws(DiscoveryError) {
+    settings.authorization = try authorizationHeader()
+    let serverName = endpoint.stringAtPath("tlsConfig", "serverName")
     if !serverName.isEmpty { settings.tls.serverName = serverName }
     // Both are sent in the request's header, where a line break would allow request injection.
     let inHeader = serverName + (settings.authorization ?? "")
@@ -80,21 +80,21 @@ struct Credentials {
     }
   }
 
-  func password() throws(DiscoveryError) -> String? { try line(.password) }
-  func url() throws(DiscoveryError) -> String? { try line(.url) }
+  func password() throws(DiscoveryError) -> String? { try trimmedValue(.password) }
+  func url() throws(DiscoveryError) -> String? { try trimmedValue(.url) }
 
-  private func authorization() throws(DiscoveryError) -> String? {
-    if let username = try line(.username) {
-      let password = try line(.password) ?? ""
+  private func authorizationHeader() throws(DiscoveryError) -> String? {
+    if let username = try trimmedValue(.username) {
+      let password = try trimmedValue(.password) ?? ""
       return "Basic " + Base64.encode(Bytes(username + ":" + password))
     }
-    let type = endpoint.text("authorization", "type")
-    return try line(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
+    let type = endpoint.stringAtPath("authorization", "type")
+    return try trimmedValue(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
   }
 
   /// Returns a value without trailing line breaks, which a Secret created from a file often has by
   /// accident.
-  private func line(_ purpose: Purpose) throws(DiscoveryError) -> String? {
+  private func trimmedValue(_ purpose: Purpose) throws(DiscoveryError) -> String? {
     guard var text = try value(purpose)?.text else { return nil }
     while text.last?.isNewline == true { text.removeLast() }
     return text

@@ -11,28 +11,28 @@ struct MonitorEndpoint {
   private let index: Int
   private let defaultInterval: Duration
 
-  static func all(of monitor: ClusterObject, role: DiscoveryRole, interval: Duration)
+  static func endpoints(of monitor: ClusterObject, role: DiscoveryRole, interval: Duration)
     -> [MonitorEndpoint]
   {
-    monitor.spec.list(listName(role)).enumerated().map {
+    monitor.spec.arrayAtPath(endpointsFieldName(role)).enumerated().map {
       MonitorEndpoint(monitor: monitor, role: role, json: $1, index: $0, defaultInterval: interval)
     }
   }
 
-  private static func listName(_ role: DiscoveryRole) -> String {
+  private static func endpointsFieldName(_ role: DiscoveryRole) -> String {
     role == .pod ? "podMetricsEndpoints" : "endpoints"
   }
 
   /// The endpoint's field path in the monitor, such as `spec.endpoints[0]`.
-  var field: String { "spec.\(Self.listName(role))[\(index)]" }
+  var field: String { "spec.\(Self.endpointsFieldName(role))[\(index)]" }
 
-  func targets(among candidates: ScrapeCandidates, credentials: Credentials)
+  func targets(among candidates: ScrapeCandidateFinder, credentials: EndpointCredentials)
     throws(DiscoveryError) -> [ScrapeTarget]
   {
-    var template = try template()
-    try credentials.apply(&template.settings)
-    let all = try selected(from: candidates.objects(role)).flatMap { candidates.of($0, as: role) }
-    let chosen = all.filter(hasPort)
+    var template = try targetTemplate()
+    try credentials.applyToSettings(&template.settings)
+    let all = try selectObjects(from: candidates.objects(role)).flatMap { candidates.candidatesOf($0, as: role) }
+    let chosen = all.filter(matchesPort)
     guard all.isEmpty || !chosen.isEmpty else {
       throw DiscoveryError(
         "port \"\(portName)\" not found in any \(role.kind) that matches the selector")
@@ -45,7 +45,7 @@ struct MonitorEndpoint {
 
   // MARK: - Selection
 
-  private func selected(from objects: [ClusterObject]) throws(DiscoveryError) -> [ClusterObject] {
+  private func selectObjects(from objects: [ClusterObject]) throws(DiscoveryError) -> [ClusterObject] {
     let selector: LabelSelector
     do {
       selector = try LabelSelector(json: monitor.spec["selector"])
@@ -53,7 +53,7 @@ struct MonitorEndpoint {
       throw DiscoveryError("spec.selector: \(error)")
     }
     let isEverywhere = monitor.spec["namespaceSelector"]?["any"]?.bool == true
-    let named = monitor.spec.list("namespaceSelector", "matchNames").compactMap(\.string)
+    let named = monitor.spec.arrayAtPath("namespaceSelector", "matchNames").compactMap(\.string)
     let namespaces = named.isEmpty ? [monitor.namespace] : named
     return objects.filter {
       (isEverywhere || namespaces.contains($0.namespace)) && selector.matches($0.labels)
@@ -62,11 +62,11 @@ struct MonitorEndpoint {
 
   /// The name or number of the port, or an empty string for all ports.
   private var portName: String {
-    ["port", "portNumber", "targetPort"].map { json.text($0) }.first { !$0.isEmpty } ?? ""
+    ["port", "portNumber", "targetPort"].map { json.stringAtPath($0) }.first { !$0.isEmpty } ?? ""
   }
 
-  private func hasPort(_ candidate: ScrapeCandidate) -> Bool {
-    if role == .service, !json.text("port").isEmpty { return candidate.servicePortName == portName }
+  private func matchesPort(_ candidate: ScrapeCandidate) -> Bool {
+    if role == .service, !json.stringAtPath("port").isEmpty { return candidate.servicePortName == portName }
     return ["", candidate.port, candidate.containerPort.name].contains(portName)
   }
 
@@ -81,39 +81,39 @@ struct MonitorEndpoint {
     }
     for (list, object) in [("targetLabels", candidate.service), ("podTargetLabels", candidate.pod)]
     {
-      for name in monitor.spec.list(list).compactMap(\.string) {
+      for name in monitor.spec.arrayAtPath(list).compactMap(\.string) {
         if let value = object?.labels[name] { labels[name.asLabelName] = value }
       }
     }
     let chosenJob =
-      (candidate.service ?? candidate.pod)?.labels[monitor.spec.text("jobLabel")] ?? ""
+      (candidate.service ?? candidate.pod)?.labels[monitor.spec.stringAtPath("jobLabel")] ?? ""
     labels["job"] = chosenJob.isEmpty ? candidate.service?.name ?? monitor.key : chosenJob
     return labels
   }
 
   // MARK: - Settings
 
-  private func template() throws(DiscoveryError) -> TargetTemplate {
+  private func targetTemplate() throws(DiscoveryError) -> TargetTemplate {
     var template = TargetTemplate(
-      pool: "\(role.rawValue)Monitor/\(monitor.key)/\(index)", settings: try settings(),
-      scheme: json.text("scheme"), path: json.text("path"))
-    template.relabelings = try Relabeling.list("relabelings", in: json)
+      pool: "\(role.rawValue)Monitor/\(monitor.key)/\(index)", settings: try scrapeSettings(),
+      scheme: json.stringAtPath("scheme"), path: json.stringAtPath("path"))
+    template.relabelings = try Relabeling.parseList("relabelings", in: json)
     for member in json["params"]?.object?.members ?? [] {
       template.parameters[member.name] = member.value.array?.compactMap(\.string)
     }
     return template
   }
 
-  private func settings() throws(DiscoveryError) -> ScrapeSettings {
+  private func scrapeSettings() throws(DiscoveryError) -> ScrapeSettings {
     let intervals = ScrapeSettings.intervals
-    let interval = try Duration.parse(json.text("interval"), of: "interval", in: intervals)
+    let interval = try Duration.parse(json.stringAtPath("interval"), of: "interval", in: intervals)
     let timeout = try Duration.parse(
-      json.text("scrapeTimeout"), of: "scrapeTimeout", in: .milliseconds(1)...intervals.upperBound)
+      json.stringAtPath("scrapeTimeout"), of: "scrapeTimeout", in: .milliseconds(1)...intervals.upperBound)
     var settings = ScrapeSettings(interval: interval ?? defaultInterval)
     settings.timeout = timeout ?? settings.timeout
     settings.honorsLabels = json["honorLabels"]?.bool ?? false
     settings.honorsTimestamps = json["honorTimestamps"]?.bool ?? true
-    settings.metricRelabelings = try Relabeling.list("metricRelabelings", in: json)
+    settings.metricRelabelings = try Relabeling.parseList("metricRelabelings", in: json)
     if let limit = monitor.spec["sampleLimit"]?.int64, limit > 0 {
       settings.samplesMax = Int(limit)
     }
@@ -136,13 +136,13 @@ struct MonitorEndpoint {
 
   /// The fields that have no effect. The first endpoint also reports those of the monitor itself.
   var unsupportedFields: [String] {
-    func others(than known: Set<String>, in object: JSONValue?, at path: String) -> [String] {
+    func fieldPathsOther(than known: Set<String>, in object: JSONValue?, at path: String) -> [String] {
       let names = (object?.object?.members ?? []).map(\.name)
       return names.filter { !known.contains($0) }.map { "\(path).\($0)" }
     }
-    let specFields = Self.specFields.union([Self.listName(role)])
-    return (index == 0 ? others(than: specFields, in: monitor.spec, at: "spec") : [])
-      + others(than: Self.endpointFields, in: json, at: field)
-      + others(than: Self.tlsFields, in: json["tlsConfig"], at: field + ".tlsConfig")
+    let specFields = Self.specFields.union([Self.endpointsFieldName(role)])
+    return (index == 0 ? fieldPathsOther(than: specFields, in: monitor.spec, at: "spec") : [])
+      + fieldPathsOther(than: Self.endpointFields, in: json, at: field)
+      + fieldPathsOther(than: Self.tlsFields, in: json["tlsConfig"], at: field + ".tlsConfig")
   }
 }

@@ -2,14 +2,14 @@ import JSON
 
 extension Relabeling {
   /// Reads `relabelings` or `metricRelabelings` of a monitor's endpoint.
-  static func list(_ name: String, in endpoint: JSONValue) throws(DiscoveryError) -> [Relabeling] {
-    try endpoint.list(name).enumerated().map { index, step throws(DiscoveryError) in
+  static func parseList(_ name: String, in endpoint: JSONValue) throws(DiscoveryError) -> [Relabeling] {
+    try endpoint.arrayAtPath(name).enumerated().map { index, step throws(DiscoveryError) in
       try Relabeling(step, at: "\(name)[\(index)]")
     }
   }
 
   private init(_ json: JSONValue, at field: String) throws(DiscoveryError) {
-    let (name, regex) = (json.text("action").lowercased(), json.text("regex"))
+    let (name, regex) = (json.stringAtPath("action").lowercased(), json.stringAtPath("regex"))
     guard let action = name.isEmpty ? .replace : Action(rawValue: name) else {
       let known = Action.allCases.map(\.rawValue).joined(separator: ", ")
       throw DiscoveryError("\(field).action is \(name): expected one of \(known)")
@@ -19,10 +19,10 @@ extension Relabeling {
     } catch {
       throw DiscoveryError("\(field).regex: \(error)")
     }
-    sourceLabels = json.list("sourceLabels").compactMap(\.string)
+    sourceLabels = json.arrayAtPath("sourceLabels").compactMap(\.string)
     separator = json["separator"]?.string ?? separator
     replacement = json["replacement"]?.string ?? replacement
-    targetLabel = json.text("targetLabel")
+    targetLabel = json.stringAtPath("targetLabel")
     let isTemplate = action == .replace && targetLabel.contains("$")
     guard !action.needsTargetLabel || targetLabel.isLabelName || isTemplate else {
       throw DiscoveryError("\(field).targetLabel: expected a name of letters, digits and _")

@@ -8,22 +8,22 @@ extension StateMetrics {
     let identity = [
       ("namespace", metadata.namespace), ("pod", metadata.name), ("uid", metadata.uid),
     ]
-    begin(metadata, kind: "pod", identity: identity)
+    beginObject(metadata, kind: "pod", identity: identity)
     let (node, controller) = (("node", spec.nodeName), metadata.controllerOrEmpty)
     let infoLabels: Pairs = [
       node, ("pod_ip", status.podIP), ("host_ip", status.hostIP),
       ("created_by_kind", controller.kind), ("created_by_name", controller.name),
       ("priority_class", spec.priorityClassName), ("host_network", "\(spec.hostNetwork)"),
     ]
-    add("info", infoLabels)
+    addSeries("info", infoLabels)
     add(owners: metadata.ownerReferences)
-    add("start_time", time: status.startTime)
+    addSeries("start_time", time: status.startTime)
     add("status_phase", label: ("phase", status.phase), among: Self.phases)
     let conditions = status.conditions
     add("status_ready", condition: conditions["Ready"])
     add("status_scheduled", condition: conditions["PodScheduled"])
-    if conditions["PodScheduled"]?.status.lowercased() == "false" { add("status_unschedulable") }
-    if !status.reason.isEmpty { add("status_reason", [("reason", status.reason)]) }
+    if conditions["PodScheduled"]?.status.lowercased() == "false" { addSeries("status_unschedulable") }
+    if !status.reason.isEmpty { addSeries("status_reason", [("reason", status.reason)]) }
     for container in spec.containers {
       let labels = [("container", container.name), node]
       add("container_resource_requests", labels, resources: container.resources.requests)
@@ -34,18 +34,18 @@ extension StateMetrics {
 
   private mutating func add(containerStatus status: CoreV1.ContainerStatus) {
     let (container, state) = ([("container", status.name)], status.state)
-    add("container_info", container + [("image", status.image)])
-    add("container_status_ready", container, isTrue: status.ready)
-    add("container_status_restarts_total", container, count: status.restartCount)
-    add("container_status_waiting", container, isTrue: state.waiting != nil)
-    add("container_status_running", container, isTrue: state.running != nil)
-    add("container_status_terminated", container, isTrue: state.terminated != nil)
+    addSeries("container_info", container + [("image", status.image)])
+    addSeries("container_status_ready", container, isTrue: status.ready)
+    addSeries("container_status_restarts_total", container, count: status.restartCount)
+    addSeries("container_status_waiting", container, isTrue: state.waiting != nil)
+    addSeries("container_status_running", container, isTrue: state.running != nil)
+    addSeries("container_status_terminated", container, isTrue: state.terminated != nil)
     let reasons = [
       ("waiting", state.waiting?.reason), ("terminated", state.terminated?.reason),
       ("last_terminated", status.lastState.terminated?.reason),
     ]
     for case (let state, let reason?) in reasons where !reason.isEmpty {
-      add("container_status_\(state)_reason", container + [("reason", reason)])
+      addSeries("container_status_\(state)_reason", container + [("reason", reason)])
     }
   }
 }

@@ -6,28 +6,28 @@ extension StateMetrics {
     let (spec, status, target) = (
       autoscaler.spec, autoscaler.status, autoscaler.spec.scaleTargetRef
     )
-    begin(autoscaler.metadata, kind: "horizontalpodautoscaler")
-    add("info", [("scaletargetref_kind", target.kind), ("scaletargetref_name", target.name)])
-    add("spec_min_replicas", count: spec.minReplicas)
-    add("spec_max_replicas", count: spec.maxReplicas)
-    add("status_current_replicas", count: status.currentReplicas)
-    add("status_desired_replicas", count: status.desiredReplicas)
+    beginObject(autoscaler.metadata, kind: "horizontalpodautoscaler")
+    addSeries("info", [("scaletargetref_kind", target.kind), ("scaletargetref_name", target.name)])
+    addSeries("spec_min_replicas", count: spec.minReplicas)
+    addSeries("spec_max_replicas", count: spec.maxReplicas)
+    addSeries("status_current_replicas", count: status.currentReplicas)
+    addSeries("status_desired_replicas", count: status.desiredReplicas)
     add(conditions: status.conditions)
   }
 
   mutating func add(disruptionBudget budget: PolicyV1.PodDisruptionBudget) {
-    begin(budget.metadata, kind: "poddisruptionbudget")
-    add("status_current_healthy", count: budget.status.currentHealthy)
-    add("status_desired_healthy", count: budget.status.desiredHealthy)
-    add("status_expected_pods", count: budget.status.expectedPods)
-    add("status_pod_disruptions_allowed", count: budget.status.disruptionsAllowed)
+    beginObject(budget.metadata, kind: "poddisruptionbudget")
+    addSeries("status_current_healthy", count: budget.status.currentHealthy)
+    addSeries("status_desired_healthy", count: budget.status.desiredHealthy)
+    addSeries("status_expected_pods", count: budget.status.expectedPods)
+    addSeries("status_pod_disruptions_allowed", count: budget.status.disruptionsAllowed)
   }
 
   mutating func add(quota: AnyKind.Object) {
-    begin(quota.metadata, kind: "resourcequota")
+    beginObject(quota.metadata, kind: "resourcequota")
     for type in ["hard", "used"] {
       for (resource, quantity) in ResourceList(value: quota.status.json[type]).entries {
-        add("", [("resource", resource), ("type", type)], quantity: quantity)
+        addSeries("", [("resource", resource), ("type", type)], quantity: quantity)
       }
     }
   }

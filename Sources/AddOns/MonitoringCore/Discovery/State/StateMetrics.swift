@@ -10,7 +10,7 @@ public struct StateMetrics {
 
   typealias Pairs = [(String, String)]
 
-  public static func text(of objects: ClusterObjects) -> Bytes {
+  public static func renderMetrics(of objects: ClusterObjects) -> Bytes {
     var state = StateMetrics()
     objects.views(of: .namespaces).forEach { state.add(namespace: $0) }
     objects.views(of: .nodes).forEach { state.add(node: $0) }
@@ -30,20 +30,20 @@ public struct StateMetrics {
   }
 
   /// Starts the series of one object, and adds its creation time.
-  mutating func begin(_ metadata: MetaV1.ObjectMeta, kind: String, identity: Pairs) {
+  mutating func beginObject(_ metadata: MetaV1.ObjectMeta, kind: String, identity: Pairs) {
     prefix = "kube_\(kind)"
     self.identity = identity
-    add("created", time: metadata.creationTimestamp)
+    addSeries("created", time: metadata.creationTimestamp)
   }
 
   /// Starts the series of an object whose name is in a label named after its kind.
-  mutating func begin(_ metadata: MetaV1.ObjectMeta, kind: String) {
-    begin(
+  mutating func beginObject(_ metadata: MetaV1.ObjectMeta, kind: String) {
+    beginObject(
       metadata, kind: kind, identity: [("namespace", metadata.namespace), (kind, metadata.name)])
   }
 
   /// Adds the series `kube_KIND_NAME`, or `kube_KIND` for an empty name.
-  mutating func add(_ name: String, _ labels: Pairs = [], value: Double = 1) {
+  mutating func addSeries(_ name: String, _ labels: Pairs = [], value: Double = 1) {
     page.write(name.isEmpty ? "\(prefix){" : "\(prefix)_\(name){")
     for (name, text) in identity + labels where !text.isEmpty {
       page.write("\(name)=\"\(text.escapedAsLabelValue)\",")
@@ -51,18 +51,18 @@ public struct StateMetrics {
     page.write("} \(value)\n")
   }
 
-  mutating func add(_ name: String, _ labels: Pairs = [], isTrue: Bool) {
-    add(name, labels, value: isTrue ? 1 : 0)
+  mutating func addSeries(_ name: String, _ labels: Pairs = [], isTrue: Bool) {
+    addSeries(name, labels, value: isTrue ? 1 : 0)
   }
 
   /// Adds a count. A missing value is 0, because the API omits zero counts.
-  mutating func add(_ name: String, _ labels: Pairs = [], count: Int64?) {
-    add(name, labels, value: Double(count ?? 0))
+  mutating func addSeries(_ name: String, _ labels: Pairs = [], count: Int64?) {
+    addSeries(name, labels, value: Double(count ?? 0))
   }
 
   /// Adds the time in seconds since 1970, if there is one.
-  mutating func add(_ name: String, time: WallTime?) {
-    if let time { add(name, value: Double(time.milliseconds / 1000)) }
+  mutating func addSeries(_ name: String, time: WallTime?) {
+    if let time { addSeries(name, value: Double(time.milliseconds / 1000)) }
   }
 
   /// Adds a series for each choice. The one that matches the label's value is 1, and the others are
@@ -72,16 +72,16 @@ public struct StateMetrics {
     among choices: [String]
   ) {
     for choice in choices {
-      add(name, labels + [(label.name, choice)], isTrue: choice == label.value)
+      addSeries(name, labels + [(label.name, choice)], isTrue: choice == label.value)
     }
   }
 
   /// Adds a quantity such as `250m` or `1Gi`, if there is one.
-  mutating func add(_ name: String, _ labels: Pairs = [], quantity: Quantity?) {
+  mutating func addSeries(_ name: String, _ labels: Pairs = [], quantity: Quantity?) {
     guard let quantity else { return }
     let fitsInThousandths = quantity.value < Int64.max / 1000
     let value = fitsInThousandths ? Double(quantity.milliValue) / 1000 : Double(quantity.value)
-    add(name, labels, value: value)
+    addSeries(name, labels, value: value)
   }
 
   mutating func add(_ name: String, _ labels: Pairs = [], resources: ResourceList) {
@@ -90,7 +90,7 @@ public struct StateMetrics {
         resource.hasPrefix($0)
       }
       let unit = resource == "cpu" ? "core" : isBytes ? "byte" : "integer"
-      add(name, labels + [("resource", resource.asLabelName), ("unit", unit)], quantity: quantity)
+      addSeries(name, labels + [("resource", resource.asLabelName), ("unit", unit)], quantity: quantity)
     }
   }
 
@@ -111,10 +111,10 @@ public struct StateMetrics {
   }
 
   mutating func add(owners: [MetaV1.OwnerReference]) {
-    if owners.isEmpty { add("owner") }
+    if owners.isEmpty { addSeries("owner") }
     for owner in owners {
       let isController = ("owner_is_controller", "\(owner.controller ?? false)")
-      add("owner", [("owner_kind", owner.kind), ("owner_name", owner.name), isController])
+      addSeries("owner", [("owner_kind", owner.kind), ("owner_name", owner.name), isController])
     }
   }
 }

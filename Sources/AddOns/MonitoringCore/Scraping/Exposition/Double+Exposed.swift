@@ -3,13 +3,13 @@ import Base
 extension Double {
   /// Reads a sample's value: a decimal number with or without an exponent, `NaN`, or `±Inf`.
   init?(exposed text: ArraySlice<UInt8>) {
-    guard let value = Self.shortDecimal(text) ?? Self.anyNumber(text) else { return nil }
+    guard let value = Self.parseShortDecimal(text) ?? Self.parseGeneralNumber(text) else { return nil }
     self = value
   }
 
   /// The fast path for most values: up to 15 digits with a decimal point. Both the digits and the
   /// power of ten are then exact as doubles, so their quotient is rounded correctly.
-  private static func shortDecimal(_ text: ArraySlice<UInt8>) -> Double? {
+  private static func parseShortDecimal(_ text: ArraySlice<UInt8>) -> Double? {
     guard text.count <= 15, text.first?.isDigit == true else { return nil }
     var (digits, divisor, hasPoint) = (0, 1, false)
     for byte in text {
@@ -24,7 +24,7 @@ extension Double {
     return Double(digits) / Double(divisor)
   }
 
-  private static func anyNumber(_ text: ArraySlice<UInt8>) -> Double? {
+  private static func parseGeneralNumber(_ text: ArraySlice<UInt8>) -> Double? {
     // Swift also reads hexadecimal numbers, and NaNs with a payload such as a stale marker's.
     guard !text.contains(where: { $0 == 0 || $0 | 0x20 == UInt8(ascii: "x") }),
       let value = Double(String(decoding: text, as: UTF8.self))

@@ -21,7 +21,7 @@ struct ExpositionReader {
     if page.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
   }
 
-  mutating func next() throws(SyntaxProblem) -> Line? {
+  mutating func next() throws(ExpositionSyntaxError) -> Line? {
     while offset < page.count {
       lineNumber += 1
       skip(while: \.isBlank)
@@ -32,7 +32,7 @@ struct ExpositionReader {
         let comment = skip { $0 != .newline }
         let isEnd = isOpenMetrics && page[comment].starts(with: "# EOF".utf8)
         return isEnd ? nil : .comment(comment)
-      default: return try sample()
+      default: return try readSample()
       }
     }
     guard !isOpenMetrics else { throw .missingEnd }
@@ -42,11 +42,11 @@ struct ExpositionReader {
   /// The current byte. The end of the input counts as a newline.
   private var current: UInt8 { offset < page.count ? page[offset] : .newline }
 
-  private mutating func sample() throws(SyntaxProblem) -> Line {
-    let series = try series()
-    guard let value = Double(exposed: page[word()]) else { throw .value }
-    let stamp = word()
-    let time = stamp.isEmpty ? nil : try time(page[stamp])
+  private mutating func readSample() throws(ExpositionSyntaxError) -> Line {
+    let series = try scanSeriesText()
+    guard let value = Double(exposed: page[scanWord()]) else { throw .value }
+    let stamp = scanWord()
+    let time = stamp.isEmpty ? nil : try parseTimestamp(page[stamp])
     skip(while: \.isBlank)
     // Skip the exemplar, which is not stored.
     if current == UInt8(ascii: "#") { skip { $0 != .newline } }
@@ -54,7 +54,7 @@ struct ExpositionReader {
     return .sample(series: series, value: value, time: time)
   }
 
-  private mutating func series() throws(SyntaxProblem) -> Range<Int> {
+  private mutating func scanSeriesText() throws(ExpositionSyntaxError) -> Range<Int> {
     let name = skip(while: \.isOfMetricName)
     let gap = skip(while: \.isBlank)
     guard current == UInt8(ascii: "{") else {
@@ -73,14 +73,14 @@ struct ExpositionReader {
     }
   }
 
-  private func time(_ text: ArraySlice<UInt8>) throws(SyntaxProblem) -> Int64 {
+  private func parseTimestamp(_ text: ArraySlice<UInt8>) throws(ExpositionSyntaxError) -> Int64 {
     guard let number = Double(exposed: text), abs(number) < 1e15 else { throw .timestamp }
     if isOpenMetrics { return Int64(number * 1000) }
     guard let milliseconds = Int64(exactly: number) else { throw .timestamp }
     return milliseconds
   }
 
-  private mutating func word() -> Range<Int> {
+  private mutating func scanWord() -> Range<Int> {
     skip(while: \.isBlank)
     return skip { !$0.isBlank && $0 != .newline && $0 != UInt8(ascii: "#") }
   }
@@ -95,7 +95,7 @@ struct ExpositionReader {
 }
 
 /// A syntax error in a line of a scrape response. The raw values are error messages.
-public enum SyntaxProblem: String, Error, Sendable {
+public enum ExpositionSyntaxError: String, Error, Sendable {
   case metricName = "expected a metric name of letters, digits, _ and :"
   case labelName = "expected a label name followed by ="
   case labelValue = "expected a UTF-8 label value in double quotes"

@@ -5,7 +5,7 @@ public struct MetricMetadata: Equatable, Sendable {
   public var unit = ""
 
   /// Returns the metadata in the comments, by metric name. Other comments are ignored.
-  static func all(in comments: [ArraySlice<UInt8>]) -> [String: MetricMetadata] {
+  static func parseAll(in comments: [ArraySlice<UInt8>]) -> [String: MetricMetadata] {
     var found: [String: MetricMetadata] = [:]
     for comment in comments {
       let line = comment.last?.isBlank == true ? comment.dropLast() : comment

@@ -1,24 +1,24 @@
 import Base
 
 /// A number of 0 to 64 bits. The lowest bit is written first.
-struct Bits {
+struct BitString {
   var value: UInt64 = 0
   var count = 0
 
   /// Returns Elias' gamma code of a number from 1 on. Small numbers get short codes.
-  static func gamma(_ number: UInt64) -> Bits {
-    Bits(value: 0, count: number.width - 1) + Bits(value: 1, count: 1) + .belowHighest(of: number)
+  static func eliasGammaCode(_ number: UInt64) -> BitString {
+    BitString(value: 0, count: number.width - 1) + BitString(value: 1, count: 1) + .bitsBelowHighest(of: number)
   }
 
   /// Returns the bits below the number's highest one, which a reader knows from the width.
-  static func belowHighest(of number: UInt64) -> Bits {
+  static func bitsBelowHighest(of number: UInt64) -> BitString {
     let count = max(0, number.width - 1)
-    return Bits(value: number & (1 << count - 1), count: count)
+    return BitString(value: number & (1 << count - 1), count: count)
   }
 
-  static func + (first: Bits, second: Bits) -> Bits {
+  static func + (first: BitString, second: BitString) -> BitString {
     precondition(first.count + second.count <= 64, "joined bits fit a word")
-    return Bits(value: first.value | second.value << first.count, count: first.count + second.count)
+    return BitString(value: first.value | second.value << first.count, count: first.count + second.count)
   }
 }
 
@@ -26,13 +26,13 @@ struct Bits {
 struct ChunkBitWriter {
   private var words: [UInt64] = []
   /// The bits that do not fill a word yet.
-  private var rest = Bits()
+  private var rest = BitString()
 
-  mutating func write(_ bits: Bits) {
+  mutating func write(_ bits: BitString) {
     let freeBits = 64 - rest.count
     guard bits.count >= freeBits else { return rest = rest + bits }
     words.append(rest.value | bits.value << rest.count)
-    rest = Bits(value: bits.value >> freeBits, count: bits.count - freeBits)
+    rest = BitString(value: bits.value >> freeBits, count: bits.count - freeBits)
   }
 
   /// Appends all bits to the buffer, and fills the last byte with zeros.
@@ -49,18 +49,18 @@ struct ChunkBitReader {
   private let bytes: Bytes
   private var offset = 0
   /// The bits that have been loaded from the bytes but not read yet.
-  private var ahead = Bits()
+  private var ahead = BitString()
 
   init(_ bytes: Bytes) {
     self.bytes = bytes
   }
 
   /// Reads 0 to 64 bits.
-  mutating func read(_ count: Int) throws(FormatError) -> UInt64 {
-    guard count <= 32 else { return try read(32) | read(count - 32) << 32 }
+  mutating func readBits(_ count: Int) throws(FormatError) -> UInt64 {
+    guard count <= 32 else { return try readBits(32) | readBits(count - 32) << 32 }
     if ahead.count < count { refill() }
     guard ahead.count >= count else { throw .damaged }
-    defer { ahead = Bits(value: ahead.value &>> count, count: ahead.count - count) }
+    defer { ahead = BitString(value: ahead.value &>> count, count: ahead.count - count) }
     return ahead.value & (1 &<< count - 1)
   }
 
@@ -69,14 +69,14 @@ struct ChunkBitReader {
     if ahead.count < 8 { refill() }
     let width = ahead.value.trailingZeroBitCount + 1
     guard width <= 8 else { throw .damaged }
-    _ = try read(width)
+    _ = try readBits(width)
     return try readNumber(width: width)
   }
 
   /// Reads a number whose highest bit was left out.
   mutating func readNumber(width: Int) throws(FormatError) -> UInt64 {
     guard (0...64).contains(width) else { throw .damaged }
-    return width == 0 ? 0 : try read(width - 1) | 1 << (width - 1)
+    return width == 0 ? 0 : try readBits(width - 1) | 1 << (width - 1)
   }
 
   private mutating func refill() {

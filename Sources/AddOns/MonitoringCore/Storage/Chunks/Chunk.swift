@@ -12,11 +12,11 @@ struct Chunk {
   private var count = 0
   private var firstTime: Int64 = 0
   private var lastTime: Int64 = 0
-  private var closedRuns: [Run] = []
-  private var run = Run()
+  private var closedRuns: [TimeStepRun] = []
+  private var run = TimeStepRun()
   private var values = ChunkBitWriter()
 
-  private struct Run {
+  private struct TimeStepRun {
     var step: Int64 = 0
     var count = 0
   }
@@ -30,7 +30,7 @@ struct Chunk {
 
   /// Adds a sample that is later than the last one, and returns the code of its value.
   mutating func append(_ sample: Sample) -> ValueCodec.Code {
-    if count == 0 { firstTime = sample.time } else { addStep(sample.time - lastTime) }
+    if count == 0 { firstTime = sample.time } else { addTimeStep(sample.time - lastTime) }
     lastTime = sample.time
     count += 1
     let code = codec.encode(sample.value)
@@ -38,10 +38,10 @@ struct Chunk {
     return code
   }
 
-  private mutating func addStep(_ step: Int64) {
+  private mutating func addTimeStep(_ step: Int64) {
     if step != run.step {
       if run.count > 0 { closedRuns.append(run) }
-      run = Run(step: step)
+      run = TimeStepRun(step: step)
     }
     run.count += 1
   }
@@ -67,11 +67,11 @@ struct Chunk {
   {
     var reader = FieldReader(chunks)
     while !reader.isAtEnd {
-      let first = Int64(try reader.number(atMost: timeMax))
-      let last = first + Int64(try reader.number(atMost: timeMax))
-      var body = FieldReader(try reader.prefixed())
+      let first = Int64(try reader.readNumber(atMost: timeMax))
+      let last = first + Int64(try reader.readNumber(atMost: timeMax))
+      var body = FieldReader(try reader.readLengthPrefixed())
       guard times.overlaps(first...last) else { continue }
-      let runs = [Run(step: first, count: 1)] + (try readRuns(from: &body))
+      let runs = [TimeStepRun(step: first, count: 1)] + (try readRuns(from: &body))
       var values = ChunkBitReader(body.rest)
       var codec = ValueCodec()
       var time: Int64 = 0
@@ -85,10 +85,10 @@ struct Chunk {
     }
   }
 
-  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [Run] {
-    try reader.list { reader throws(FormatError) in
-      let step = try reader.number(atMost: timeMax)
-      return Run(step: Int64(step), count: try reader.number(atMost: samplesMax))
+  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [TimeStepRun] {
+    try reader.readList { reader throws(FormatError) in
+      let step = try reader.readNumber(atMost: timeMax)
+      return TimeStepRun(step: Int64(step), count: try reader.readNumber(atMost: samplesMax))
     }
   }
 }

@@ -8,7 +8,7 @@
 /// The encoder and the decoder keep the same state. Logs are replayed by encoding their values
 /// again, so any change to the encoding choices needs a new file format version.
 struct ValueCodec {
-  private var unit = ValueUnit(code: 0)
+  private var unit = SampleValueUnit(code: 0)
   /// The last value, in units.
   private var last: Int64 = 0
   /// The usual increase of a counter, in units. It stays zero once a value has decreased.
@@ -18,34 +18,34 @@ struct ValueCodec {
   private var meanWidth: Int16 = 0
 
   /// The code of one value. It has two parts since it may be longer than a word.
-  typealias Code = (head: Bits, tail: Bits)
+  typealias Code = (head: BitString, tail: BitString)
 
-  private static let changed = Bits(value: 1, count: 1)
+  private static let changed = BitString(value: 1, count: 1)
   private static let newUnit: UInt64 = 255
   private static let widthBits = 7
 
   mutating func encode(_ value: Double) -> Code {
-    guard let count = unit.count(of: value) else { return encodeInNewUnit(value) }
-    if count == last { return (Bits(value: 0, count: 1), Bits()) }
+    guard let count = unit.exactUnitCount(of: value) else { return encodeInNewUnit(value) }
+    if count == last { return (BitString(value: 0, count: 1), BitString()) }
     // One stale marker must not leave the rest of the chunk in the most expensive unit.
     if unit == .bitPattern, !unit.value(of: last).isFinite { return encodeInNewUnit(value) }
     let error = (count &- last &- trend).zigzag
-    let head = Self.changed + .gamma(Int64(error.width - usualWidth).zigzag + 1)
-    advance(to: count, errorWidth: error.width)
-    return (head, .belowHighest(of: error))
+    let head = Self.changed + .eliasGammaCode(Int64(error.width - usualWidth).zigzag + 1)
+    updatePrediction(to: count, errorWidth: error.width)
+    return (head, .bitsBelowHighest(of: error))
   }
 
   mutating func decode(from reader: inout ChunkBitReader) throws(FormatError) -> Double {
-    guard try reader.read(1) == 1 else { return unit.value(of: last) }
+    guard try reader.readBits(1) == 1 else { return unit.value(of: last) }
     let symbol = try reader.readGamma()
     if symbol == Self.newUnit {
-      let unit = ValueUnit(code: UInt8(try reader.read(ValueUnit.codeBits)))
-      let width = Int(try reader.read(Self.widthBits))
+      let unit = SampleValueUnit(code: UInt8(try reader.readBits(SampleValueUnit.codeBits)))
+      let width = Int(try reader.readBits(Self.widthBits))
       restart(in: unit, at: Int64(zigzag: try reader.readNumber(width: width)))
     } else {
       let width = usualWidth + Int(Int64(zigzag: symbol - 1))
       let error = Int64(zigzag: try reader.readNumber(width: width))
-      advance(to: last &+ trend &+ error, errorWidth: width)
+      updatePrediction(to: last &+ trend &+ error, errorWidth: width)
     }
     return unit.value(of: last)
   }
@@ -53,20 +53,20 @@ struct ValueCodec {
   private var usualWidth: Int { Int(meanWidth + 8) / 16 }
 
   private mutating func encodeInNewUnit(_ value: Double) -> Code {
-    let (unit, count) = ValueUnit.largest(for: value)
+    let (unit, count) = SampleValueUnit.largestUnit(for: value)
     restart(in: unit, at: count)
-    let name = Bits(value: UInt64(unit.code), count: ValueUnit.codeBits)
-    let width = Bits(value: UInt64(count.zigzag.width), count: Self.widthBits)
-    return (Self.changed + .gamma(Self.newUnit) + name + width, .belowHighest(of: count.zigzag))
+    let name = BitString(value: UInt64(unit.code), count: SampleValueUnit.codeBits)
+    let width = BitString(value: UInt64(count.zigzag.width), count: Self.widthBits)
+    return (Self.changed + .eliasGammaCode(Self.newUnit) + name + width, .bitsBelowHighest(of: count.zigzag))
   }
 
-  private mutating func restart(in unit: ValueUnit, at count: Int64) {
+  private mutating func restart(in unit: SampleValueUnit, at count: Int64) {
     self = ValueCodec()
     self.unit = unit
     last = count
   }
 
-  private mutating func advance(to count: Int64, errorWidth: Int) {
+  private mutating func updatePrediction(to count: Int64, errorWidth: Int) {
     defer { last = count }
     // The step from zero to the first value does not predict the following steps.
     guard last != 0 else { return }

@@ -2,13 +2,13 @@
 ///
 /// Most values were printed with a few decimals, or count pages of memory. As doubles such values
 /// differ in dozens of bits from one sample to the next, and as multiples of their unit in a few.
-struct ValueUnit: Equatable {
+struct SampleValueUnit: Equatable {
   /// The unit's identifier in files: its index in `countsPerOne`.
   let code: UInt8
 
   static let codeBits = 4
   /// The unit that uses the double's bit pattern as the integer, and so fits every value.
-  static let bitPattern = ValueUnit(code: 15)
+  static let bitPattern = SampleValueUnit(code: 15)
 
   /// The units are 4096, 1024, 1, 0.1 and so on.
   private static let countsPerOne: [15 of Double] = [
@@ -16,16 +16,16 @@ struct ValueUnit: Equatable {
   ]
 
   /// Returns the largest unit that fits the value, and the value in that unit.
-  static func largest(for value: Double) -> (unit: ValueUnit, count: Int64) {
+  static func largestUnit(for value: Double) -> (unit: SampleValueUnit, count: Int64) {
     for code in 0..<bitPattern.code {
-      let unit = ValueUnit(code: code)
-      if let count = unit.count(of: value) { return (unit, count) }
+      let unit = SampleValueUnit(code: code)
+      if let count = unit.exactUnitCount(of: value) { return (unit, count) }
     }
     return (bitPattern, Int64(bitPattern: value.bitPattern))
   }
 
   /// Returns the value in this unit, or nil unless `value(of:)` would return exactly the same bits.
-  func count(of value: Double) -> Int64? {
+  func exactUnitCount(of value: Double) -> Int64? {
     if self == .bitPattern { return Int64(bitPattern: value.bitPattern) }
     let scaled = value * Self.countsPerOne[Int(code)]
     guard abs(scaled) < 0x1p51 else { return nil }

@@ -26,30 +26,30 @@ struct FieldReader {
   var isAtEnd: Bool { reader.isAtEnd }
   var rest: Bytes { reader.bytes.dropFirst(reader.offset) }
 
-  mutating func number(atMost limit: Int = Int(Int32.max)) throws(FormatError) -> Int {
-    let number = try varint()
+  mutating func readNumber(atMost limit: Int = Int(Int32.max)) throws(FormatError) -> Int {
+    let number = try readVarint()
     guard number <= limit else { throw .damaged }
     return Int(number)
   }
 
-  mutating func difference() throws(FormatError) -> Int64 {
-    Int64(zigzag: try varint())
+  mutating func readDifference() throws(FormatError) -> Int64 {
+    Int64(zigzag: try readVarint())
   }
 
-  mutating func prefixed() throws(FormatError) -> Bytes {
+  mutating func readLengthPrefixed() throws(FormatError) -> Bytes {
     do { return try reader.readPrefixed() } catch { throw .damaged }
   }
 
   /// Reads a count and then that many items, each of which has at least one byte.
-  mutating func list<Item>(_ item: (inout FieldReader) throws(FormatError) -> Item)
+  mutating func readList<Item>(_ item: (inout FieldReader) throws(FormatError) -> Item)
     throws(FormatError) -> [Item]
   {
     var items: [Item] = []
-    for _ in 0..<(try number(atMost: reader.remaining)) { items.append(try item(&self)) }
+    for _ in 0..<(try readNumber(atMost: reader.remaining)) { items.append(try item(&self)) }
     return items
   }
 
-  private mutating func varint() throws(FormatError) -> UInt64 {
+  private mutating func readVarint() throws(FormatError) -> UInt64 {
     do { return try reader.readVarint() } catch { throw .damaged }
   }
 }

@@ -24,9 +24,9 @@ struct FileHeader {
 extension FileHeader {
   init(decoding file: Bytes) throws(FormatError) {
     var reader = try FieldReader(checking: file.prefix(Self.byteCount))
-    guard try reader.prefixed() == Self.format else { throw .damaged }
-    let version = try reader.number()
+    guard try reader.readLengthPrefixed() == Self.format else { throw .damaged }
+    let version = try reader.readNumber()
     guard version == Self.version else { throw .unknownVersion(version) }
-    directoryBytes = try reader.number()
+    directoryBytes = try reader.readNumber()
   }
 }

@@ -11,10 +11,10 @@ import PromQL
 /// The bits are the same as in the chunks, which makes the log as small as a block.
 struct LogBatch {
   var newSeries: [Labels] = []
-  private var runs: [Run] = []
+  private var runs: [RowRun] = []
   private var values = ChunkBitWriter()
 
-  private struct Run {
+  private struct RowRun {
     var time: Int64 = 0
     var firstRow = 0
     var count = 0
@@ -29,7 +29,7 @@ struct LogBatch {
     if let last = runs.last, last.time == time, last.endRow == row {
       runs[runs.count - 1].count += 1
     } else {
-      runs.append(Run(time: time, firstRow: row, count: 1))
+      runs.append(RowRun(time: time, firstRow: row, count: 1))
     }
   }
 
@@ -37,7 +37,7 @@ struct LogBatch {
     var (fields, checked) = (ByteBuffer(), ByteBuffer())
     fields.write(prefixed: SeriesLabelIndex(newSeries).encoded)
     fields.write(number: runs.count)
-    for (previous, run) in zip([Run()] + runs, runs) {
+    for (previous, run) in zip([RowRun()] + runs, runs) {
       fields.write(difference: run.time - previous.time)
       fields.write(difference: Int64(run.firstRow - previous.endRow))
       fields.write(number: run.count)
@@ -48,10 +48,10 @@ struct LogBatch {
   }
 
   /// Reads the next batch of a log into a head that contains all earlier batches.
-  static func replay(from log: inout FieldReader, into head: inout Head) throws(FormatError) {
-    var reader = try FieldReader(checking: try log.prefixed())
-    let index = try SeriesLabelIndex(decoding: try reader.prefixed())
-    for labels in index.labels(of: Array(0..<index.count)) { _ = head.add(labels) }
+  static func replay(from log: inout FieldReader, into head: inout HeadBlock) throws(FormatError) {
+    var reader = try FieldReader(checking: try log.readLengthPrefixed())
+    let index = try SeriesLabelIndex(decoding: try reader.readLengthPrefixed())
+    for labels in index.labels(of: Array(0..<index.count)) { _ = head.addSeries(labels) }
     let runs = try readRuns(from: &reader, rowCount: head.count)
     var values = ChunkBitReader(reader.rest)
     for run in runs {
@@ -64,14 +64,14 @@ struct LogBatch {
   }
 
   private static func readRuns(from reader: inout FieldReader, rowCount: Int)
-    throws(FormatError) -> [Run]
+    throws(FormatError) -> [RowRun]
   {
-    var run = Run()
-    return try reader.list { reader throws(FormatError) in
-      run.time &+= try reader.difference()
-      run.firstRow = run.endRow &+ Int(try reader.difference())
+    var run = RowRun()
+    return try reader.readList { reader throws(FormatError) in
+      run.time &+= try reader.readDifference()
+      run.firstRow = run.endRow &+ Int(try reader.readDifference())
       guard (0..<rowCount).contains(run.firstRow) else { throw .damaged }
-      run.count = try reader.number(atMost: rowCount - run.firstRow)
+      run.count = try reader.readNumber(atMost: rowCount - run.firstRow)
       return run
     }
   }

@@ -23,7 +23,7 @@ struct SeriesBlock: Equatable {
   /// The name of a block until it is complete and durable.
   static let unfinishedPath: FilePath = "unfinished-block"
 
-  static func encode(_ head: Head) -> Bytes {
+  static func encode(_ head: HeadBlock) -> Bytes {
     var directory = ByteBuffer()
     var metrics: [Bytes] = []
     let groups = Dictionary(grouping: 0..<head.count) { head[$0].labels[Labels.metricName] }
@@ -39,7 +39,7 @@ struct SeriesBlock: Equatable {
     return Bytes(joining: [header.encoded, checked.take()] + metrics)
   }
 
-  private static func encodeMetric(_ all: [Head.Row]) -> (table: Bytes, series: Bytes) {
+  private static func encodeMetric(_ all: [HeadBlock.SeriesRow]) -> (table: Bytes, series: Bytes) {
     var (fields, table, series) = (ByteBuffer(), ByteBuffer(), ByteBuffer())
     fields.write(prefixed: SeriesLabelIndex(all.map(\.labels)).encoded)
     fields.write(number: all.count)

@@ -30,6 +30,6 @@ struct BlockReader {
   }
 
   private func recordFailure(_ failure: StorageError, in block: SeriesBlock) {
-    failures.with { $0[block.number] = $0[block.number] ?? failure }
+    failures.withLock { $0[block.number] = $0[block.number] ?? failure }
   }
 }

@@ -8,16 +8,16 @@ struct BlockSearch {
   private let matchers: [LabelMatcher]
   private let reader: BlockReader
   private var acceptsName: [Bytes: Bool] = [:]
-  private var lastSelections: [Bytes: Selection] = [:]
+  private var lastSelections: [Bytes: RowSelection] = [:]
 
   /// A metric's location in a block. Its series follow its table.
-  private struct Metric {
+  private struct MetricLocation {
     let name: Bytes
     let table: Range<Int>
   }
 
   /// The rows of one encoded index that the matchers accept.
-  private struct Selection {
+  private struct RowSelection {
     let index: Bytes
     let rows: [Int]
     let labels: [Labels]
@@ -38,7 +38,7 @@ struct BlockSearch {
     }
   }
 
-  private mutating func metrics(in block: SeriesBlock) -> [Metric] {
+  private mutating func metrics(in block: SeriesBlock) -> [MetricLocation] {
     let (reader, start) = (reader, FileHeader.byteCount)
     guard let header = reader.decode(0..<start, of: block, FileHeader.init(decoding:)) else {
       return []
@@ -46,32 +46,32 @@ struct BlockSearch {
     var offset = start + header.directoryBytes
     return reader.decode(start..<offset, of: block) { bytes throws(FormatError) in
       var directory = try FieldReader(checking: bytes)
-      var accepted: [Metric] = []
+      var accepted: [MetricLocation] = []
       while !directory.isAtEnd {
-        let name = try directory.prefixed()
-        let table = offset..<offset + (try directory.number())
-        offset = table.upperBound + (try directory.number())
-        if accepts(name) { accepted.append(Metric(name: name, table: table)) }
+        let name = try directory.readLengthPrefixed()
+        let table = offset..<offset + (try directory.readNumber())
+        offset = table.upperBound + (try directory.readNumber())
+        if acceptsMetricName(name) { accepted.append(MetricLocation(name: name, table: table)) }
       }
       return accepted
     } ?? []
   }
 
-  private mutating func accepts(_ name: Bytes) -> Bool {
+  private mutating func acceptsMetricName(_ name: Bytes) -> Bool {
     if let isAccepted = acceptsName[name] { return isAccepted }
     let isAccepted = matchers.allSatisfy { $0.name != Labels.metricName || $0.accepts(name.text) }
     acceptsName[name] = isAccepted
     return isAccepted
   }
 
-  private mutating func series(of metric: Metric, table bytes: Bytes)
+  private mutating func series(of metric: MetricLocation, table bytes: Bytes)
     throws(FormatError) -> [(labels: Labels, bytes: Range<Int>)]
   {
     var table = try FieldReader(checking: bytes)
-    let selection = try selection(from: try table.prefixed(), of: metric.name)
+    let selection = try selection(from: try table.readLengthPrefixed(), of: metric.name)
     var range = metric.table
-    let ranges = try table.list { table throws(FormatError) in
-      range = range.upperBound..<range.upperBound + (try table.number())
+    let ranges = try table.readList { table throws(FormatError) in
+      range = range.upperBound..<range.upperBound + (try table.readNumber())
       return range
     }
     guard selection.rows.allSatisfy(ranges.indices.contains) else { throw .damaged }
@@ -79,12 +79,12 @@ struct BlockSearch {
   }
 
   private mutating func selection(from encoded: Bytes, of name: Bytes)
-    throws(FormatError) -> Selection
+    throws(FormatError) -> RowSelection
   {
     if let last = lastSelections[name], last.index == encoded { return last }
     let index = try SeriesLabelIndex(decoding: encoded)
     let rows = index.rows(matching: matchers)
-    let selection = Selection(index: encoded, rows: rows, labels: index.labels(of: rows))
+    let selection = RowSelection(index: encoded, rows: rows, labels: index.labels(of: rows))
     lastSelections[name] = selection
     return selection
   }

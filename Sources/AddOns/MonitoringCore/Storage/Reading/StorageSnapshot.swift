@@ -6,7 +6,7 @@ public import PromQL
 /// A query skips the parts of blocks that it cannot read, and `failures` then lists them.
 public struct StorageSnapshot: SeriesSource, Sendable {
   private let blocks: [SeriesBlock]
-  private let heads: [Head]
+  private let heads: [HeadBlock]
   private let reader: BlockReader
 
   /// Returns the bytes in a range of a file. It may block.
@@ -14,12 +14,12 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   /// The location of some chunks of a series. Blocks and heads are identified by their index in the
   /// snapshot.
-  private enum Part {
+  private enum ChunkLocation {
     case block(Int, bytes: Range<Int>)
     case head(Int, row: Int)
   }
 
-  init(blocks: [SeriesBlock], heads: [Head], read: @escaping Read) {
+  init(blocks: [SeriesBlock], heads: [HeadBlock], read: @escaping Read) {
     self.blocks = blocks
     self.heads = heads
     reader = BlockReader(read: read)
@@ -27,7 +27,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   /// The errors that made queries skip samples so far, one for each block.
   public var failures: [StorageError] {
-    reader.failures.with { $0 }.sorted { $0.key < $1.key }.map(\.value)
+    reader.failures.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// Returns the contents of the active head.
@@ -43,24 +43,24 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
     _ visit: (Labels, [Sample]) throws -> Void
   ) throws {
-    var parts: [Labels: [Part]] = [:]
-    forEachPart(matching: matchers, in: times) { parts[$0, default: []].append($1) }
+    var parts: [Labels: [ChunkLocation]] = [:]
+    forEachChunkLocation(matching: matchers, in: times) { parts[$0, default: []].append($1) }
     // A sum of doubles depends on their order, and the same query must get the same result.
     for (labels, parts) in parts.sorted(by: { $0.key < $1.key }) {
       var samples: [Sample] = []
       for part in parts { try read(part, in: times, into: &samples) }
-      if !samples.isEmpty { try visit(labels, Self.ordered(samples)) }
+      if !samples.isEmpty { try visit(labels, Self.sortedAndDeduplicated(samples)) }
     }
   }
 
   public func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) -> [Labels] {
     var found: Set<Labels> = []
-    forEachPart(matching: matchers, in: times) { labels, _ in found.insert(labels) }
+    forEachChunkLocation(matching: matchers, in: times) { labels, _ in found.insert(labels) }
     return found.sorted()
   }
 
-  private func forEachPart(
-    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>, _ visit: (Labels, Part) -> Void
+  private func forEachChunkLocation(
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>, _ visit: (Labels, ChunkLocation) -> Void
   ) {
     var search = BlockSearch(matchers, reader: reader)
     for (index, block) in blocks.enumerated() where block.times.overlaps(times) {
@@ -73,7 +73,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     }
   }
 
-  private func read(_ part: Part, in times: ClosedRange<Int64>, into samples: inout [Sample])
+  private func read(_ part: ChunkLocation, in times: ClosedRange<Int64>, into samples: inout [Sample])
     throws(FormatError)
   {
     switch part {
@@ -89,7 +89,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
   /// Sorts samples by time, and keeps the first sample for each time. A head does not know the
   /// times of earlier heads, so parts overlap if the clock was set back or a target repeats a
   /// timestamp.
-  private static func ordered(_ samples: [Sample]) -> [Sample] {
+  private static func sortedAndDeduplicated(_ samples: [Sample]) -> [Sample] {
     if zip(samples, samples.dropFirst()).allSatisfy({ $0.time < $1.time }) { return samples }
     var ordered: [Sample] = []
     for sample in samples.sorted(by: { $0.time < $1.time }) where sample.time != ordered.last?.time

@@ -13,7 +13,7 @@ struct ClaimName: Hashable, CustomStringConvertible {
     try Set(arguments).sorted().map { argument in
       let parts = argument.split(byte: "/", omittingEmptySubsequences: false)
       guard parts.count == 2, !parts.contains("") else {
-        throw BadFlag("invalid PVC \(argument.debugDescription): expected NAMESPACE/NAME")
+        throw InvalidFlagError("invalid PVC \(argument.debugDescription): expected NAMESPACE/NAME")
       }
       return ClaimName(namespace: String(parts[0]), name: String(parts[1]))
     }

@@ -12,7 +12,7 @@ struct ClaimPods {
   let claims: [ClaimName]
   let store: HostStore
 
-  private var access: ObjectAccess { ObjectAccess(client: store.client) }
+  private var access: DirectObjectClient { DirectObjectClient(client: store.client) }
 
   static func displayName(of pod: StoredObject) -> String {
     "\(pod.meta.namespace)/\(pod.meta.name)"
@@ -35,7 +35,7 @@ struct ClaimPods {
 
   /// Deletes the pods and waits until their nodes have stopped them, except for pods on
   /// `lostNodes`. The volumes must be blocked.
-  func stop(lostNodes: Set<String>, loop: EventLoop, steps: StepPrinter) async throws {
+  func stopPods(lostNodes: Set<String>, loop: EventLoop, steps: StepPrinter) async throws {
     var deadline = Machine.now()
     var deleted: Set<String> = []
     while case let pods = try await list(), let first = pods.first {
@@ -49,7 +49,7 @@ struct ClaimPods {
         }
         let isLost = Self.node(of: pod).map(lostNodes.contains) == true
         try await access.delete(pod: pod, graceSeconds: isLost ? 0 : nil)
-        steps.done("pod", "deleting \(Self.displayName(of: pod))")
+        steps.printStep("pod", "deleting \(Self.displayName(of: pod))")
         let grace = pod.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
         deadline = max(deadline, Machine.now() + .seconds(min(max(grace, 0), 86_400) + 60))
       }

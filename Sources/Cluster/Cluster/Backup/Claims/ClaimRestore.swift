@@ -16,16 +16,16 @@ struct ClaimRestore {
   }
 
   init?(_ values: FlagValues) throws {
-    (claims, self.values) = (try ClaimName.parse(values.repeated("claim")), values)
+    (claims, self.values) = (try ClaimName.parse(values.repeatedValues("claim")), values)
     guard !claims.isEmpty else {
-      if values.source(of: "node") == .commandLine { throw BadFlag("--node requires --claim") }
+      if values.source(of: "node") == .commandLine { throw InvalidFlagError("--node requires --claim") }
       return nil
     }
     let others = [
       "volumes", "volumes-only", "rehearse", "name", "address", "roles", "api-address", "overlay",
     ]
     if let flag = others.first(where: { values.source(of: $0) == .commandLine }) {
-      throw BadFlag("--claim cannot be combined with --\(flag)")
+      throw InvalidFlagError("--claim cannot be combined with --\(flag)")
     }
   }
 
@@ -42,13 +42,13 @@ struct ClaimRestore {
     let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let store = HostStore(try access.client())
-    try await store.closing {
+    try await store.closingAfter {
       let transfer = try await ClaimTransfer(
         claims, to: values.givenText("node"), access: access, store: store, steps: steps)
       let uploads = try await transfer.startUploads()
-      try confirm(archive, pods: try await transfer.checkPods())
+      try askForConfirmation(archive, pods: try await transfer.requireRestartablePods())
       var receivers: [VolumeUpload] = []
-      try archive.read(prefix: BackupFormat.volumesPrefix) { event in
+      try archive.readEntries(prefix: BackupFormat.volumesPrefix) { event in
         switch event {
         case .begin(let path):
           receivers = saved.filter { VolumeBackup.path(ofPart: $0.value.part) == path }
@@ -57,9 +57,9 @@ struct ClaimRestore {
         case .end: receivers = []
         }
       }
-      try await transfer.run(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
+      try await transfer.switchClaims(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
     }
-    steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
+    steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
   /// Ignores released volumes, which may have had the same claim.
@@ -78,10 +78,10 @@ struct ClaimRestore {
       advice: all.isEmpty ? "use a backup that was taken with --volumes" : "it contains \(names)")
   }
 
-  private func confirm(_ archive: BackupArchive, pods: [String]) throws {
+  private func askForConfirmation(_ archive: BackupArchive, pods: [String]) throws {
     guard !values.boolean("yes") else { return }
     let names = claims.map(\.description).joined(separator: ", ")
-    try CommandKit.confirm(
+    try CommandKit.requireConfirmation(
       "the restore",
       which: "undoes all writes to \(names) since \(archive.manifest.created.rfc3339)"
         + (pods.isEmpty ? "" : ", and replaces the pods \(pods.joined(separator: ", "))"))

@@ -14,20 +14,20 @@ import StoreClient
 /// that changes its node uses the old data until one write of its PersistentVolume switches it.
 struct ClaimTransfer {
   /// One claim, and the nodes between which it moves.
-  struct Item {
+  struct ClaimMove {
     let claim: ClaimName
     let volume: ProvisionedVolume
     let source: String
     let target: String
   }
 
-  let items: [Item]
+  let items: [ClaimMove]
   private let access: StoreAccess
   private let store: HostStore
   private let steps: StepPrinter
   private let id = Hex.encode(SecureRandom.bytes(8))
 
-  private var objects: ObjectAccess { ObjectAccess(client: store.client) }
+  private var objects: DirectObjectClient { DirectObjectClient(client: store.client) }
   private var pods: ClaimPods { ClaimPods(claims: items.map(\.claim), store: store) }
 
   /// Without `node`, each claim stays on its node.
@@ -37,7 +37,7 @@ struct ClaimTransfer {
   )
     async throws
   {
-    var items: [Item] = []
+    var items: [ClaimMove] = []
     for claim in claims {
       guard let volume = try await Self.volume(of: claim, in: store) else {
         throw CommandError(
@@ -51,7 +51,7 @@ struct ClaimTransfer {
       if try await Self.isEphemeral(claim, in: store) {
         throw CommandError("the PVC \(claim) is an ephemeral volume, which is deleted with its pod")
       }
-      items.append(Item(claim: claim, volume: volume, source: source, target: node ?? source))
+      items.append(ClaimMove(claim: claim, volume: volume, source: source, target: node ?? source))
     }
     (self.items, self.access, self.store, self.steps) = (items, access, store, steps)
   }
@@ -59,7 +59,7 @@ struct ClaimTransfer {
   private static func volume(of claim: ClaimName, in store: HostStore) async throws
     -> ProvisionedVolume?
   {
-    let objects = ObjectAccess(client: store.client)
+    let objects = DirectObjectClient(client: store.client)
     let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
     guard let object = try await objects.object(key), !object.meta.isBeingDeleted,
       let name = object.json["spec"]?["volumeName"]?.string,
@@ -74,11 +74,11 @@ struct ClaimTransfer {
 
   private static func isEphemeral(_ claim: ClaimName, in store: HostStore) async throws -> Bool {
     let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
-    return try await ObjectAccess(client: store.client).object(key)?.meta.controller?.kind == "Pod"
+    return try await DirectObjectClient(client: store.client).object(key)?.meta.controller?.kind == "Pod"
   }
 
   /// Returns a client for a node that is connected and responds.
-  func agent(of node: String) async throws -> AgentVolumeClient {
+  func agentClient(of node: String) async throws -> AgentVolumeClient {
     do {
       let object = try await objects.object(ObjectKey(.node, name: node))
       let agent = try AgentVolumeClient(object, plan: access.plan, directory: access.directory)
@@ -96,7 +96,7 @@ struct ClaimTransfer {
   }
 
   /// Throws if a pod could not start again afterward. Returns the names of the pods to restart.
-  func checkPods() async throws -> [String] {
+  func requireRestartablePods() async throws -> [String] {
     let users = try await pods.list()
     for pod in users {
       let title = ClaimPods.displayName(of: pod)
@@ -140,14 +140,14 @@ struct ClaimTransfer {
     if !requirements.selects(node.meta) {
       return "its node selector or node affinity excludes the node"
     }
-    return requirements.firstUntolerated(node.node?.taints ?? []) { $0 != .preferNoSchedule }
+    return requirements.firstUntoleratedTaint(node.node?.taints ?? []) { $0 != .preferNoSchedule }
       .map { "it does not tolerate the taint \($0.key)" }
   }
 
   func startUploads() async throws -> [ClaimName: VolumeUpload] {
     var uploads: [ClaimName: VolumeUpload] = [:]
     for item in items {
-      let agent = try await agent(of: item.target)
+      let agent = try await agentClient(of: item.target)
       uploads[item.claim] = try VolumeUpload(of: item.volume, to: agent, steps: steps)
     }
     return uploads
@@ -155,45 +155,45 @@ struct ClaimTransfer {
 
   /// Returns the data that a claim's target has although its own node has none or was removed.
   /// That is the state after the restore of a backup from before a move.
-  func dataOnlyOnTarget(of item: Item) async throws -> NodeDirectory.RestoredVolume? {
-    func data(on node: String) async throws -> NodeDirectory.RestoredVolume? {
-      .init(try await agent(of: node).send("inspect", volume: item.volume.name, [:]))
+  func dataOnlyOnTarget(of item: ClaimMove) async throws -> NodeDirectory.RestoredVolume? {
+    func inspectVolume(on node: String) async throws -> NodeDirectory.RestoredVolume? {
+      .init(try await agentClient(of: node).send("inspect", volume: item.volume.name, [:]))
     }
-    guard let found = try await data(on: item.target) else { return nil }
+    guard let found = try await inspectVolume(on: item.target) else { return nil }
     guard try await store.hasNode(item.source) else { return found }
-    return try await data(on: item.source) == nil ? found : nil
+    return try await inspectVolume(on: item.source) == nil ? found : nil
   }
 
   /// Stops the pods, and switches each claim to its `existing` data or to that of its upload.
   /// `complete` sends the rest of the upload, and returns the volume's name in the archive.
-  func run(
+  func switchClaims(
     _ uploads: [ClaimName: VolumeUpload], existing: [ClaimName: NodeDirectory.RestoredVolume] = [:],
-    complete: (Item) async throws -> String
+    complete: (ClaimMove) async throws -> String
   ) async throws {
-    var installed: [(item: Item, data: NodeDirectory.RestoredVolume)] = []
+    var installed: [(item: ClaimMove, data: NodeDirectory.RestoredVolume)] = []
     // A database must not start with its tables from one time and its log from another.
     let replacesSeveral = items.count > 1 && items.contains { $0.source == $0.target }
     var mayBeMixed = replacesSeveral && items.contains { $0.volume.transfer != nil }
     do {
-      for item in items { try await update(item) { $0.block(for: id) } }
-      steps.done("volume", "new pods wait; after an interruption, run this command again")
+      for item in items { try await updateVolume(item) { $0.blockScheduling(for: id) } }
+      steps.printStep("volume", "new pods wait; after an interruption, run this command again")
       var lost: Set<String> = []
       for node in Set(items.filter { $0.source != $0.target }.map(\.source)) {
         if try await !store.hasHeartbeat(node) { lost.insert(node) }
       }
-      try await pods.stop(lostNodes: lost, loop: access.loop, steps: steps)
+      try await pods.stopPods(lostNodes: lost, loop: access.loop, steps: steps)
       for item in items {
         if let data = existing[item.claim] { installed.append((item, data)) }
         guard existing[item.claim] == nil, let upload = uploads[item.claim] else { continue }
         let source = try await complete(item)
         try await requireExclusiveUse()
         mayBeMixed = replacesSeveral
-        installed.append((item, try upload.install(from: source)))
+        installed.append((item, try upload.installVolume(from: source)))
       }
       try await requireExclusiveUse()
-      for (item, data) in installed { try await switchOver(item, to: data) }
+      for (item, data) in installed { try await relocateVolume(item, to: data) }
     } catch {
-      if !mayBeMixed, (try? await unblock(onlyOwn: true)) != nil { throw error }
+      if !mayBeMixed, (try? await unblockVolumes(onlyOwn: true)) != nil { throw error }
       printError("Warning: pods that use these PVCs may stay Pending until this command succeeds")
       throw error
     }
@@ -203,12 +203,12 @@ struct ClaimTransfer {
   }
 
   /// Lets pods use the volumes again on their current nodes.
-  func unblock(onlyOwn: Bool) async throws {
+  func unblockVolumes(onlyOwn: Bool) async throws {
     var failure: (any Error)?
     for item in items {
       do {
-        try await update(item) { volume in
-          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.assign(to: node) }
+        try await updateVolume(item) { volume in
+          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.assignNode(to: node) }
         }
       } catch {
         failure = error
@@ -217,15 +217,15 @@ struct ClaimTransfer {
     if let failure { throw failure }
   }
 
-  private func update(_ item: Item, _ change: (inout ProvisionedVolume) -> Void) async throws {
+  private func updateVolume(_ item: ClaimMove, _ change: (inout ProvisionedVolume) -> Void) async throws {
     while true {
-      var volume = try await current(item)
+      var volume = try await currentVolume(item)
       change(&volume)
       if try await volume.save(objects) { return }
     }
   }
 
-  private func current(_ item: Item) async throws -> ProvisionedVolume {
+  private func currentVolume(_ item: ClaimMove) async throws -> ProvisionedVolume {
     guard let volume = try await Self.volume(of: item.claim, in: store),
       volume.name == item.volume.name, [item.source, item.target].contains(volume.node)
     else { throw CommandError("the PVC \(item.claim) was deleted or moved by another command") }
@@ -234,7 +234,7 @@ struct ClaimTransfer {
 
   private func requireExclusiveUse() async throws {
     for item in items {
-      let volume = try await current(item)
+      let volume = try await currentVolume(item)
       try volume.requireBlocked(by: id)
       guard volume.node == item.source else {
         throw CommandError("another command has moved the PVC \(item.claim)")
@@ -246,20 +246,20 @@ struct ClaimTransfer {
       advice: "scale its workload to 0, then run the command again")
   }
 
-  private func switchOver(_ item: Item, to data: NodeDirectory.RestoredVolume) async throws {
+  private func relocateVolume(_ item: ClaimMove, to data: NodeDirectory.RestoredVolume) async throws {
     try await VolumeRelocation(
       volume: item.volume.name, node: item.target, data: data, steps: steps, transfer: id
     ).run(objects)
-    steps.done("volume", "\(item.claim) is ready on \(item.target)")
+    steps.printStep("volume", "\(item.claim) is ready on \(item.target)")
     if let reason = data.unlimitedReason, item.volume.unlimitedReason == nil {
       printError(
         "Warning: the size of the volume of \(item.claim) is no longer enforced: \(reason)")
     }
   }
 
-  private func discardSource(of item: Item) async {
+  private func discardSource(of item: ClaimMove) async {
     do {
-      try await agent(of: item.source).send("discard", volume: item.volume.name, [:])
+      try await agentClient(of: item.source).send("discard", volume: item.volume.name, [:])
     } catch {
       printError(
         "Warning: the old data of \(item.claim) stays in volumes/\(item.volume.name) on "

@@ -28,7 +28,7 @@ final class VolumeUpload {
   }
 
   /// Creates the volume from the directory `source` of the archive, and sets older data aside.
-  func install(from source: String) throws -> NodeDirectory.RestoredVolume {
+  func installVolume(from source: String) throws -> NodeDirectory.RestoredVolume {
     try flush()
     var parameters = [
       "id": id, "source": source, "size": "\(sentBytes)", "capacity": "\(volume.capacityBytes)",
@@ -45,7 +45,7 @@ final class VolumeUpload {
     try agent.send(
       "upload", volume: volume.name, ["id": id, "offset": "\(sentBytes)"],
       body: Bytes(joining: pending))
-    progress.add(pendingBytes)
+    progress.addProcessedBytes(pendingBytes)
     (sentBytes, pending, pendingBytes) = (sentBytes + pendingBytes, [], 0)
   }
 }

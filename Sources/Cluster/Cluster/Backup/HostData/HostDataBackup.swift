@@ -12,7 +12,7 @@ struct HostDataBackup {
   let steps: StepPrinter?
 
   /// An open file, and its path relative to the directory.
-  private final class File {
+  private final class SourceFile {
     let name: String
     let descriptor: FileDescriptor
     let sizeBytes: UInt64
@@ -30,13 +30,13 @@ struct HostDataBackup {
   func write(to writer: BackupWriter, on destination: String) throws {
     let addOns = AddOn.all.map(\.name)
     var omissions = ""
-    for data in [.history] + addOns.map(HostData.addOn) {
+    for data in [.history] + addOns.map(HostDataDirectory.addOn) {
       guard let root = data.path(plan, in: directory), Files.exists(root) else { continue }
       do {
-        let files = try open(data, in: root)
+        let files = try openFiles(data, in: root)
         try requireSpace(for: files, on: destination)
         for file in files { try copy(file, as: data.entryPrefix + file.name, to: writer) }
-        if !files.isEmpty { steps?.done("data", "saved \(data)") }
+        if !files.isEmpty { steps?.printStep("data", "saved \(data)") }
       } catch let error as BackupWriter.Failure {
         throw error.cause
       } catch {
@@ -45,25 +45,25 @@ struct HostDataBackup {
       }
     }
     guard !omissions.isEmpty else { return }
-    try writer.begin(HostData.omissionsPath)
+    try writer.beginEntry(HostDataDirectory.omissionsPath)
     try writer.write(Bytes(omissions))
   }
 
-  private func copy(_ file: File, as entry: String, to writer: BackupWriter) throws {
-    try BackupWriter.Failure.wrapping { try writer.begin(entry) }
+  private func copy(_ file: SourceFile, as entry: String, to writer: BackupWriter) throws {
+    try BackupWriter.Failure.wrappingErrors { try writer.beginEntry(entry) }
     for offset in stride(from: 0, to: file.sizeBytes, by: 1 << 20) {
       let part = try file.descriptor.read(Int(min(1 << 20, file.sizeBytes - offset)), at: offset)
-      try BackupWriter.Failure.wrapping { try writer.write(part) }
+      try BackupWriter.Failure.wrappingErrors { try writer.write(part) }
     }
   }
 
   /// Opens all files, and retries if any is added or removed meanwhile. Their writers only append
   /// to them or replace them, so the copy is crash-consistent.
-  private func open(_ data: HostData, in root: String) throws -> [File] {
+  private func openFiles(_ data: HostDataDirectory, in root: String) throws -> [SourceFile] {
     for _ in 0..<Self.attemptsMax {
       do throws(Errno) {
         let names = try fileNames(of: data, in: root)
-        let files = try names.map { name throws(Errno) in try File(name, in: root) }
+        let files = try names.map { name throws(Errno) in try SourceFile(name, in: root) }
         guard try fileNames(of: data, in: root) == names else { continue }
         guard names.allSatisfy({ BackupFormat.isValid(path: data.entryPrefix + $0) }) else {
           throw .invalid
@@ -78,7 +78,7 @@ struct HostDataBackup {
 
   /// The history's manifest comes first, so that it does not refer to data that the copied segments
   /// lack.
-  private func fileNames(of data: HostData, in root: String) throws(Errno) -> [String] {
+  private func fileNames(of data: HostDataDirectory, in root: String) throws(Errno) -> [String] {
     var (names, pending): ([String], [String]) = ([], try Files.list(root))
     while let name = pending.popLast() {
       guard !name.hasSuffix(bytes: ".new") else { continue }
@@ -94,13 +94,13 @@ struct HostDataBackup {
   }
 
   /// This data must not use the space that the next backup of the store needs.
-  private func requireSpace(for files: [File], on destination: String) throws {
+  private func requireSpace(for files: [SourceFile], on destination: String) throws {
     let bytes = files.reduce(0) { $0 + $1.sizeBytes }
-    try BackupReserve.check(writing: Int(clamping: bytes * 2), to: destination)
+    try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: bytes * 2), to: destination)
   }
 }
 
-extension HostData {
+extension HostDataDirectory {
   /// Returns nil if the host cannot have this data. One API server's copy of the history is enough.
   func path(_ plan: ClusterPlan, in directory: ClusterDirectory) -> String? {
     switch self {
@@ -112,8 +112,8 @@ extension HostData {
 
 extension BackupArchive {
   /// The host data in the archive, except directories that were only partly copied.
-  var hostData: [HostData] {
-    Set(entries.compactMap { HostData(entry: $0.path) })
+  var hostData: [HostDataDirectory] {
+    Set(entries.compactMap { HostDataDirectory(entry: $0.path) })
       .filter { data in !omittedHostData.contains { $0.hasPrefix(bytes: "\(data):") } }
       .sorted { $0.entryPrefix < $1.entryPrefix }
   }

@@ -8,7 +8,7 @@ import Linux
 struct HostDataRestore {
   private let archive: BackupArchive
   private let steps: StepPrinter
-  private var targets: [HostData: String] = [:]
+  private var targets: [HostDataDirectory: String] = [:]
 
   private static let stagingSuffix = ".restoring"
 
@@ -27,12 +27,12 @@ struct HostDataRestore {
   func install() {
     guard !targets.isEmpty else { return }
     do {
-      try extract()
+      try extractToStaging()
       for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
         try Files.syncFileSystem(of: path + Self.stagingSuffix)
         try Files.rename(path + Self.stagingSuffix, to: path)
         try Files.syncDirectory(Files.directory(of: path))
-        steps.done("data", "restored \(data)")
+        steps.printStep("data", "restored \(data)")
       }
     } catch {
       for (data, path) in targets where (try? Files.list(path))?.isEmpty != false {
@@ -42,10 +42,10 @@ struct HostDataRestore {
     }
   }
 
-  private func extract() throws {
+  private func extractToStaging() throws {
     for path in targets.values { try Files.removeTree(path + Self.stagingSuffix) }
     var file: FileDescriptor?
-    try archive.read(prefix: HostData.prefix) { event in
+    try archive.readEntries(prefix: HostDataDirectory.prefix) { event in
       switch event {
       case .begin(let entry):
         guard let path = stagingPath(of: entry) else { return }
@@ -53,7 +53,7 @@ struct HostDataRestore {
         file = try Files.open(path, [.write, .create, .exclusive])
       case .contents(let bytes):
         guard let path = file?.procPath else { return }
-        try BackupReserve.check(writing: bytes.count, to: path)
+        try BackupDiskReserve.requireFreeSpace(writing: bytes.count, to: path)
         try file?.write(bytes)
       case .end: file = nil
       }
@@ -61,7 +61,7 @@ struct HostDataRestore {
   }
 
   private func stagingPath(of entry: String) -> String? {
-    guard let data = HostData(entry: entry), let path = targets[data],
+    guard let data = HostDataDirectory(entry: entry), let path = targets[data],
       let name = entry.removingPrefix(data.entryPrefix)
     else { return nil }
     return "\(path)\(Self.stagingSuffix)/\(name)"

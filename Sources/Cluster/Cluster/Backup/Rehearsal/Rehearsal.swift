@@ -5,7 +5,7 @@ import EventLoop
 import Linux
 
 /// The checks of `keelson restore --rehearse`. They run only inside a `RehearsalProcess`.
-struct Rehearsal {
+struct RestoreRehearsal {
   let archive: BackupArchive
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -13,23 +13,23 @@ struct Rehearsal {
 
   func run() async throws -> RehearsalResult {
     let manifest = archive.manifest
-    steps.done("backup", "verified; written on \(manifest.host) at \(manifest.created.rfc3339)")
-    if let shortage = try memoryShortage() { return RehearsalResult(.skipped, shortage) }
-    let source = try RestoreTarget.plan(in: archive)
+    steps.printStep("backup", "verified; written on \(manifest.host) at \(manifest.created.rfc3339)")
+    if let shortage = try memoryShortageMessage() { return RehearsalResult(.skipped, shortage) }
+    let source = try RestoreTarget.readPlan(in: archive)
     let servers = RehearsalServers(self, source: source)
     defer { servers.stop() }
     try await servers.start()
     guard !source.isStoreOnly else { return RehearsalResult(.passed, "the store started") }
-    var objects = try RehearsalObjects(plan: servers.plan, directory: directory, loop: loop)
+    var objects = try RehearsalObjectReader(plan: servers.plan, directory: directory, loop: loop)
     try await objects.readAll()
-    steps.done("objects", "read \(objects.count) through the API server")
+    steps.printStep("objects", "read \(objects.count) through the API server")
     for resource in objects.skipped {
-      steps.done("not checked", "\(resource), which needs a conversion webhook")
+      steps.printStep("not checked", "\(resource), which needs a conversion webhook")
     }
-    let volumes = try RehearsalVolumes(archive: archive, steps: steps).check()
+    let volumes = try RehearsalVolumeCheck(archive: archive, steps: steps).verifyVolumes()
     let claims = objects.claims.filter { !volumes.contains($0.key) }.values.sorted()
-    steps.heading("A restore on a new host would lack:")
-    for item in missing(from: source, claims: claims) { printOutput("  - " + item) }
+    steps.printHeading("A restore on a new host would lack:")
+    for item in missingItems(from: source, claims: claims) { printOutput("  - " + item) }
     let lacking = OmittedVolumes(claims: claims).map { ", without \($0.text)" } ?? ""
     return RehearsalResult(
       .passed,
@@ -37,7 +37,7 @@ struct Rehearsal {
         + lacking)
   }
 
-  private func missing(from source: ClusterPlan, claims: [String]) -> [String] {
+  private func missingItems(from source: ClusterPlan, claims: [String]) -> [String] {
     var items = claims.map { "the data of the PVC \($0)" }
     items += archive.missingFlagFiles(of: source).map {
       "\($0.path), which --\($0.flag) names; create it before the restore"
@@ -48,7 +48,7 @@ struct Rehearsal {
   }
 
   /// The data is in memory as the snapshot, as the member's files, and in both servers.
-  private func memoryShortage() throws -> String? {
+  private func memoryShortageMessage() throws -> String? {
     let snapshot = archive.entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
     let required = snapshot * 6 + (256 << 20)
     let line = try Files.read("/proc/meminfo").text.split(byte: "\n").first {

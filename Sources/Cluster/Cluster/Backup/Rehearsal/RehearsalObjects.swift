@@ -6,7 +6,7 @@ import JSON
 import Transport
 
 /// A reader of all stored objects through the API server of a rehearsal.
-struct RehearsalObjects {
+struct RehearsalObjectReader {
   private(set) var count = 0
   /// The claims, as `NAMESPACE/NAME`, by the name of their PersistentVolume.
   private(set) var claims: [String: String] = [:]
@@ -29,25 +29,25 @@ struct RehearsalObjects {
 
   mutating func readAll() async throws {
     var (excluded, definitions) = (Self.derivedGroups, [JSONValue]())
-    try await list("/apis/apiregistration.k8s.io/v1/apiservices") {
+    try await listObjects("/apis/apiregistration.k8s.io/v1/apiservices") {
       if $0["spec"]?["service"]?.object != nil {
         excluded.insert($0["spec"]?["group"]?.string ?? "")
       }
     }
-    try await list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions") {
+    try await listObjects("/apis/apiextensions.k8s.io/v1/customresourcedefinitions") {
       definitions.append($0)
     }
-    for definition in definitions { try await read(definition) }
+    for definition in definitions { try await readCustomResources(definition) }
     let custom = Set(definitions.compactMap { $0["metadata"]?["name"]?.string })
-    try await read(group: "", at: "/api/v1", except: custom)
-    for group in try await get("/apis")["groups"]?.array ?? [] {
+    try await readResources(group: "", at: "/api/v1", except: custom)
+    for group in try await getJSON("/apis")["groups"]?.array ?? [] {
       guard let name = group["name"]?.string, !excluded.contains(name),
         let version = group["preferredVersion"]?["groupVersion"]?.string
       else { continue }
-      try await read(group: name, at: "/apis/" + version, except: custom)
+      try await readResources(group: name, at: "/apis/" + version, except: custom)
     }
     var claims: [String: String] = [:]
-    try await list("/api/v1/persistentvolumeclaims") { claim in
+    try await listObjects("/api/v1/persistentvolumeclaims") { claim in
       guard let volume = claim["spec"]?["volumeName"]?.string else { return }
       claims[volume] = ["namespace", "name"].compactMap { claim["metadata"]?[$0]?.string }.joined(
         separator: "/")
@@ -59,20 +59,20 @@ struct RehearsalObjects {
     }
   }
 
-  private mutating func read(group: String, at path: String, except custom: Set<String>)
+  private mutating func readResources(group: String, at path: String, except custom: Set<String>)
     async throws
   {
-    for resource in try await get(path)["resources"]?.array ?? [] {
+    for resource in try await getJSON(path)["resources"]?.array ?? [] {
       // Only stored resources can be watched.
       guard let name = resource["name"]?.string, !name.contains(byte: "/"),
         resource["verbs"]?.array?.contains("watch") == true, !custom.contains("\(name).\(group)")
       else { continue }
-      count += try await list("\(path)/\(name)")
+      count += try await listObjects("\(path)/\(name)")
     }
   }
 
   /// Prefers the storage version, which needs no conversion.
-  private mutating func read(_ definition: JSONValue) async throws {
+  private mutating func readCustomResources(_ definition: JSONValue) async throws {
     let (spec, conditions) = (definition["spec"], definition["status"]?["conditions"]?.array ?? [])
     let served = (spec?["versions"]?.array ?? []).filter { $0["served"]?.bool == true }
     let version = served.first { $0["storage"]?.bool == true } ?? served.first
@@ -81,7 +81,7 @@ struct RehearsalObjects {
       let plural = spec?["names"]?["plural"]?.string
     else { return }
     do {
-      count += try await list("/apis/\(group)/\(version)/\(plural)")
+      count += try await listObjects("/apis/\(group)/\(version)/\(plural)")
     } catch is CommandError where spec?["conversion"]?["strategy"] == "Webhook" {
       skipped.append("\(plural).\(group)")
     }
@@ -89,10 +89,10 @@ struct RehearsalObjects {
 
   /// Returns the number of objects.
   @discardableResult
-  private func list(_ path: String, each body: (JSONValue) -> Void = { _ in }) async throws -> Int {
+  private func listObjects(_ path: String, each body: (JSONValue) -> Void = { _ in }) async throws -> Int {
     var (count, token) = (0, "")
     repeat {
-      let page = try await get(path, query: "?limit=\(Self.pageSize)&continue=\(token)")
+      let page = try await getJSON(path, query: "?limit=\(Self.pageSize)&continue=\(token)")
       for item in page["items"]?.array ?? [] {
         count += 1
         body(item)
@@ -102,7 +102,7 @@ struct RehearsalObjects {
     return count
   }
 
-  private func get(_ path: String, query: String = "") async throws -> JSONValue {
+  private func getJSON(_ path: String, query: String = "") async throws -> JSONValue {
     let response = try await probe.http.send(
       "GET", URL(server.url + path + query), timeout: .seconds(120))
     let body = try? JSONValue(parsing: response.body)

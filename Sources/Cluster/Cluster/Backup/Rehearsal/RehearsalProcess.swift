@@ -22,10 +22,10 @@ enum RehearsalProcess {
 
   /// Blocks until the rehearsal has ended.
   static func run(_ source: BackupSource, printsSteps: Bool) throws -> RehearsalResult {
-    guard let unshare = Process.find("unshare", path: SubprocessRun.searchPath) else {
+    guard let unshare = Process.findExecutable("unshare", path: SubprocessResult.searchPath) else {
       return RehearsalResult(.skipped, "unshare was not found; install the util-linux package")
     }
-    let secret = try Files.seal(source.passphrase?.contents ?? Bytes(), named: "passphrase")
+    let secret = try Files.makeSealedExecutable(source.passphrase?.contents ?? Bytes(), named: "passphrase")
     defer { extendLifetime(secret) }
     let executable = try Files.open("/proc/self/exe", .read)
     defer { extendLifetime(executable) }
@@ -40,7 +40,7 @@ enum RehearsalProcess {
     ]
     child.environment =
       Machine.environment.filter { !$0.hasPrefix("KEELSON_") && !$0.hasPrefix("PATH=") } + [
-        "PATH=" + SubprocessRun.searchPath
+        "PATH=" + SubprocessResult.searchPath
       ]
     child.deathSignal = .kill
     let process = try Process.spawn(child)
@@ -59,7 +59,7 @@ enum RehearsalProcess {
   static let command = Command(
     "__rehearse", summary: "Check a backup (started in new namespaces by restore --rehearse)."
   ) {
-    .ofCluster("keelson backups __rehearse", operands: "NAME")
+    .forClusterCommand("keelson backups __rehearse", operands: "NAME")
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
@@ -69,7 +69,7 @@ enum RehearsalProcess {
           let backup = try BackupArchive(
             path: archive, name: values.operands.first,
             passphrase: secret.isEmpty ? nil : BackupPassphrase(contents: secret), steps: steps)
-          result = try await Rehearsal(
+          result = try await RestoreRehearsal(
             archive: backup, directory: ClusterDirectory(directory), loop: loop, steps: steps
           ).run()
         } catch {

@@ -9,12 +9,12 @@ import StoreClient
 /// One store member and one API server with the data, the keys and the flags of a backup.
 final class RehearsalServers {
   let plan: ClusterPlan
-  private let rehearsal: Rehearsal
+  private let rehearsal: RestoreRehearsal
   private var processes: [String: Process] = [:]
 
   private var directory: ClusterDirectory { rehearsal.directory }
 
-  init(_ rehearsal: Rehearsal, source: ClusterPlan) {
+  init(_ rehearsal: RestoreRehearsal, source: ClusterPlan) {
     var plan = source
     if var membership = source.membership {
       let old = membership.host
@@ -27,7 +27,7 @@ final class RehearsalServers {
     )
     (plan.network.isOn, plan.hasStaticPods) = (false, false)
     // The last value of a flag counts. The paths of the backup may belong to a running cluster.
-    for file in FlagFile.all(of: plan)
+    for file in FlagReferencedFile.all(of: plan)
     where plan.apiServerFlags.contains("--\(file.flag)=\(file.path)") {
       plan.apiServerFlags.append("--\(file.flag)=\(rehearsal.directory.path)/\(file.entry)")
     }
@@ -48,19 +48,19 @@ final class RehearsalServers {
       try Files.update("\(directory.path)/\(name)", to: contents)
     }
     try Files.update(directory.clusterFile, to: plan.encoded)
-    let store = RestoredStore(archive: archive, plan: plan, directory: directory, steps: steps)
-    try store.prepare(currentRevision: nil)
-    try store.replace()
+    let store = StoreDataRestore(archive: archive, plan: plan, directory: directory, steps: steps)
+    try store.stageMemberData(currentRevision: nil)
+    try store.replaceMemberData()
     _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
-    let table = try ClusterFiles(directory: directory).write(program: "/proc/self/exe")
+    let table = try DerivedClusterFiles(directory: directory).writeAll(program: "/proc/self/exe")
     for row in plan.members.compactMap({ table[$0.name] }) {
       let member = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-      try await member.closing { try await start(row) { (try? await member.records()) != nil } }
+      try await member.closingAfter { try await startProcess(row) { (try? await member.records()) != nil } }
     }
     for server in plan.apiServers {
       guard let row = table[server.name] else { continue }
       let probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
-      try await start(row) { await probe.state(of: server) == .ready }
+      try await startProcess(row) { await probe.readiness(of: server) == .ready }
     }
   }
 
@@ -76,34 +76,34 @@ final class RehearsalServers {
     guard try kernel.addresses(.v4).isEmpty, let index = try kernel.link(named: "lo")?.index else {
       throw CommandError("the network is not isolated", advice: "use 'keelson restore --rehearse'")
     }
-    try kernel.perform([NetworkLink.setUp(index: index)])
+    try kernel.sendRequests([NetworkLink.linkUpRequest(index: index)])
     guard let address = plan.membership?.host.address, !address.isLoopback else { return }
-    try kernel.perform([
-      NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: index)
+    try kernel.sendRequests([
+      NetworkLink.addAddressRequest(.v4(address), prefixLength: 32, scope: .global, index: index)
     ])
   }
 
-  private func start(_ row: ProcessTable.Row, until isReady: () async -> Bool) async throws {
-    let path = directory.log(of: row.name)
+  private func startProcess(_ row: ProcessTable.Row, until isReady: () async -> Bool) async throws {
+    let path = directory.logFile(of: row.name)
     let log = try Files.open(path, [.write, .create])
     var program = ProcessSpecification(row.arguments[0], Array(row.arguments.dropFirst()))
     (program.descriptors, program.deathSignal) = ([nil, log.rawValue, log.rawValue], .kill)
     let process = try Process.spawn(program)
     processes[row.name] = process
     try log.close()
-    func failure(_ state: String) -> CommandError {
+    func processError(_ state: String) -> CommandError {
       let lastLine = (try? Files.read(path))?.text.split(byte: "\n").last ?? ""
       return CommandError("\(row.name) \(state): \(lastLine)")
     }
     _ = try await rehearsal.loop.pollUntil(within: .seconds(300), every: .milliseconds(100)) {
-      failure("did not become ready")
+      processError("did not become ready")
     } _: { () -> Bool? in
-      if let exit = try process.poll() {
+      if let exit = try process.reapIfExited() {
         processes[row.name] = nil
-        throw failure("exited with code \(exit.shellCode)")
+        throw processError("exited with code \(exit.shellCode)")
       }
       return await isReady() ? true : nil
     }
-    rehearsal.steps.done(row.name, "ready in an isolated network")
+    rehearsal.steps.printStep(row.name, "ready in an isolated network")
   }
 }

@@ -5,26 +5,26 @@ import Linux
 import NodeAgent
 
 /// The check that tar can read every volume that a backup lists. It extracts nothing.
-struct RehearsalVolumes {
+struct RehearsalVolumeCheck {
   let archive: BackupArchive
   let steps: StepPrinter
 
   /// Returns the names of the volumes.
-  func check() throws -> Set<String> {
+  func verifyVolumes() throws -> Set<String> {
     guard archive.entries.contains(where: { $0.path == VolumeBackup.indexPath }) else { return [] }
     guard let volumes = archive.volumeIndex?.volumes else {
       throw CommandError("\(VolumeBackup.indexPath) in \(archive.name) is invalid")
     }
     var pending = Dictionary(grouping: volumes) { VolumeBackup.path(ofPart: $0.part) }
-    var listing: TarListing?
-    try archive.read(prefix: BackupFormat.volumesPrefix) { event in
+    var listing: TarListProcess?
+    try archive.readEntries(prefix: BackupFormat.volumesPrefix) { event in
       switch event {
-      case .begin(let path): listing = try pending.removeValue(forKey: path).map(TarListing.init)
+      case .begin(let path): listing = try pending.removeValue(forKey: path).map(TarListProcess.init)
       case .contents(let bytes): try listing?.write(bytes)
       case .end:
         guard let finished = listing.take() else { return }
         try finished.finish()
-        steps.done("volume", "read \(finished.claims)")
+        steps.printStep("volume", "read \(finished.claims)")
       }
     }
     if let path = pending.keys.min() {
@@ -35,7 +35,7 @@ struct RehearsalVolumes {
 }
 
 /// A tar process that reads one entry of a backup, and requires each volume's directory in it.
-private final class TarListing {
+private final class TarListProcess {
   let claims: String
   private let process: Process
   private var input: FileDescriptor?
@@ -43,7 +43,7 @@ private final class TarListing {
   private static let errorsFile = RehearsalProcess.directory + "/logs/tar.log"
 
   init(_ volumes: [VolumeIndex.Volume]) throws {
-    guard let tar = Process.find("tar", path: SubprocessRun.searchPath) else {
+    guard let tar = Process.findExecutable("tar", path: SubprocessResult.searchPath) else {
       throw CommandError("tar was not found", advice: "install the tar package")
     }
     let pipe = try Pipe()

@@ -33,7 +33,7 @@ struct ClusterRestore {
     let lock = try initialStart.acquireLock()
     let existing = try existingPlan()
     var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
-    (observed.existingCluster, observed.journal) = (existing?.token, try directory.restoreJournal())
+    (observed.existingCluster, observed.journal) = (existing?.token, try directory.readRestoreJournal())
     guard existing == nil || existing?.token == archive.manifest.cluster else {
       throw RestoreRejection.otherCluster
     }
@@ -41,14 +41,14 @@ struct ClusterRestore {
       archive, existing: existing, isNewHost: observed.isNewHost, values: values,
       directory: directory)
     if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
-    let store = RestoredStore(
+    let store = StoreDataRestore(
       archive: archive, plan: target.plan, directory: directory, steps: steps)
     observed.isMultiHost = target.hosts != nil
     let preflight = RestorePreflight(
       archive: archive, target: target, directory: directory, loop: loop)
     observed.respondingHosts = try await preflight.respondingHosts(isNewHost: observed.isNewHost)
     observed.requiredBytes = store.requiredBytes
-    observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
+    observed.availableBytes = try Files.fileSystemSpace(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
     observed.mayLoseEncryption =
       target.source.members.isEmpty && existing?.members.isEmpty != false && !store.isEncrypted
@@ -67,13 +67,13 @@ struct ClusterRestore {
   }
 
   private func perform(
-    _ step: RestoreStep, target: RestoreTarget, store: RestoredStore, existing: ClusterPlan?,
+    _ step: RestoreStep, target: RestoreTarget, store: StoreDataRestore, existing: ClusterPlan?,
     lock: borrowing FileDescriptor
   ) async throws {
     let start = try makeClusterStart(isStoreOnly: target.plan.isStoreOnly)
     switch step {
-    case .confirm: try confirm()
-    case .prepareStore: try store.prepare(currentRevision: await revision(of: existing))
+    case .confirm: try askForConfirmation()
+    case .prepareStore: try store.stageMemberData(currentRevision: await currentRevision(of: existing))
     case .stopCluster:
       try existing.map { ClusterStop(plan: $0, directory: directory, steps: steps) }?.run()
     case .writeJournal(let journal):
@@ -83,7 +83,7 @@ struct ClusterRestore {
         .install()
       try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
         .install()
-    case .replaceStore: try store.replace()
+    case .replaceStore: try store.replaceMemberData()
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
         .run()
@@ -91,8 +91,8 @@ struct ClusterRestore {
       let plan = try await start.run(holding: try lock.duplicate())
       guard !plan.isStoreOnly else { return }
       try await ScheduledBackup(plan: plan, directory: directory, loop: loop)
-        .continueAfterRestore(isNewHost: directory.restoreJournal()?.isNewHost != false)
-      await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManual(archive)
+        .continueAfterRestore(isNewHost: directory.readRestoreJournal()?.isNewHost != false)
+      await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManualBackup(archive)
     case .removeJournal:
       try Files.remove(directory.restoreJournalFile)
       try Files.syncDirectory(directory.run)
@@ -103,7 +103,7 @@ struct ClusterRestore {
     var flags = FlagSet(command: "")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
-    let options: ClusterOptions = isStoreOnly ? try .ofStore(flags.parse([])) : try .none()
+    let options: ClusterOptions = isStoreOnly ? try .forStoreUp(flags.parse([])) : try .empty()
     var makeClusterStart = ClusterStart(
       directory: directory, loop: loop, options: options, steps: steps)
     makeClusterStart.isRestoring = true
@@ -121,7 +121,7 @@ struct ClusterRestore {
   }
 
   /// Returns the revision of this host's running member, if there is one.
-  private func revision(of existing: ClusterPlan?) async -> Int64? {
+  private func currentRevision(of existing: ClusterPlan?) async -> Int64? {
     guard let existing, !existing.members.isEmpty,
       let client = try? StoreAccess(plan: existing, directory: directory, loop: loop)
         .client(existing.members.map(\.clientURL), timeout: .seconds(1))
@@ -131,10 +131,10 @@ struct ClusterRestore {
     return revision
   }
 
-  private func confirm() throws {
+  private func askForConfirmation() throws {
     let effect =
       "stops the pods on this host, and undoes all changes to the cluster in "
       + "\(directory.path) since \(archive.manifest.created.rfc3339)"
-    try CommandKit.confirm("the restore", which: effect)
+    try CommandKit.requireConfirmation("the restore", which: effect)
   }
 }

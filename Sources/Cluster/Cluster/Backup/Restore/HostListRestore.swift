@@ -23,7 +23,7 @@ struct HostListRestore {
     try await startMember()
     let access = StoreAccess(plan: plan, directory: directory, loop: start.loop)
     let store = HostStore(try access.client())
-    try await store.closing {
+    try await store.closingAfter {
       try await updateHosts(in: store)
       try await deleteOrphanedPods(in: store)
       try await updateCAs(in: store)
@@ -35,8 +35,8 @@ struct HostListRestore {
   }
 
   private func startMember() async throws {
-    let files = ClusterFiles(directory: directory)
-    var table = try files.write()
+    let files = DerivedClusterFiles(directory: directory)
+    var table = try files.writeAll()
     table.rows.removeAll { $0.name != plan.members.first?.name }
     for (row, member) in zip(table.rows.indices, plan.members) {
       let urls = [
@@ -55,14 +55,14 @@ struct HostListRestore {
 
   private func updateHosts(in store: HostStore) async throws {
     let stored = try await store.records().hostList
-    for host in hosts.records(replacing: stored) { _ = try await store.update { _ in host } }
+    for host in hosts.records(replacing: stored) { _ = try await store.updateHost { _ in host } }
     while case let records = try await store.records(),
       hosts.history.excludingRemoved(records.hostList) != records.hostList
     {
       try await store.commit(records.hosts.writes(repeatingRemovalOf: hosts.history))
     }
     let removed = stored.hosts.filter { hosts.history.removed.contains($0.uid) }.map(\.name)
-    start.steps.done(
+    start.steps.printStep(
       "hosts",
       "\(hosts.localHost.name) runs the only store member"
         + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
@@ -71,14 +71,14 @@ struct HostListRestore {
   /// Deletes the pods of Nodes that no longer exist. Until the pod garbage collector did that, they
   /// would appear to be running and would stay in their Services.
   private func deleteOrphanedPods(in store: HostStore) async throws {
-    let access = ObjectAccess(client: store.client)
+    let access = DirectObjectClient(client: store.client)
     let nodes = Set(try await access.list(.node, in: nil).objects.map(\.meta.name))
     let orphans = try await access.list(.pod, in: nil).objects.filter { pod in
       let node = pod.json["spec"]?["nodeName"]?.string ?? ""
       return !node.isEmpty && !nodes.contains(node)
     }
     for pod in orphans { try await access.delete(pod: pod, graceSeconds: 0) }
-    if !orphans.isEmpty { start.steps.done("pods", "deleted \(orphans.count) on removed Nodes") }
+    if !orphans.isEmpty { start.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes") }
   }
 
   /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.
@@ -87,7 +87,7 @@ struct HostListRestore {
     var restored = stored
     if let localCAs = try SharedCAs.load(in: directory), localCAs.generation > stored.generation {
       restored = localCAs
-      start.steps.done("CAs", "kept this host's CAs, which are newer than the backup")
+      start.steps.printStep("CAs", "kept this host's CAs, which are newer than the backup")
     }
     restored.generation = RestorePlan.caGeneration(
       after: restored.generation, at: Machine.wallTime())

@@ -4,7 +4,7 @@ import Linux
 
 /// The data directory of a stopped store member. The directory itself is never moved, because it
 /// can be a mount point.
-struct MemberData {
+struct MemberDataDirectory {
   let path: String
 
   /// The prefix of the subdirectories with previous data, which a member ignores.
@@ -14,14 +14,14 @@ struct MemberData {
   var stagingDirectory: String { "\(path)/\(Self.previousPrefix).draft" }
 
   /// Whether an entry of a data directory is part of the member's current data.
-  static func isCurrent(_ name: String) -> Bool {
+  static func isCurrentDataEntry(_ name: String) -> Bool {
     name != "lost+found" && !name.hasPrefix(bytes: previousPrefix)
   }
 
   /// Whether the member has data. A directory that cannot be read may have some.
   var exists: Bool {
     do {
-      return try Files.list(path).contains(where: Self.isCurrent)
+      return try Files.list(path).contains(where: Self.isCurrentDataEntry)
     } catch {
       return error != .notFound
     }
@@ -29,7 +29,7 @@ struct MemberData {
 
   /// Moves the current data to a subdirectory and returns it, or nil if there is no data.
   func moveAside() throws -> String? {
-    try Self.moveAside(Files.exists(path) ? Files.list(path).filter(Self.isCurrent) : [], in: path)
+    try Self.moveAside(Files.exists(path) ? Files.list(path).filter(Self.isCurrentDataEntry) : [], in: path)
   }
 
   func installStagedData() throws {

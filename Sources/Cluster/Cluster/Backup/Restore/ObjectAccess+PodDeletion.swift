@@ -3,14 +3,14 @@ import Objects
 import ReconcilerKit
 import Registry
 
-extension ObjectAccess {
+extension DirectObjectClient {
   /// Deletes a pod. With a grace period of 0, the deletion does not wait for the pod's node.
   func delete(pod: StoredObject, graceSeconds: Int64?) async throws {
     let key = ObjectKey(.pod, namespace: pod.meta.namespace, name: pod.meta.name)
-    while case let view = try await self.view(of: [key]), let current = view[key],
+    while case let view = try await self.readView(of: [key]), let current = view[key],
       current.meta.uid == pod.meta.uid
     {
-      var context = ObjectAccess.context()
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try registry.transaction(
         for: Step([.delete(current, DeleteOptions(gracePeriodSeconds: graceSeconds))]), in: view,
         context: &context)

@@ -10,7 +10,7 @@ import StoreClient
 /// Connects a host to its cluster's current servers, for example after a restore on another host.
 ///
 /// It needs no token: each side verifies the other against the CA that it already trusts.
-struct Reconnection {
+struct ServerReconnection {
   let directory: ClusterDirectory
   let loop: EventLoop
 
@@ -24,7 +24,7 @@ struct Reconnection {
     var plan = try ClusterPlan.existing(in: directory)
     let localHost = try plan.requireMembership().host
     let lock = try start.acquireLock()
-    let address = try await client.address(of: server)
+    let address = try await client.controlPlaneAddress(of: server)
     guard address != localHost.address else {
       throw CommandError("--server \(server) is this host", advice: "omit the flag")
     }
@@ -34,19 +34,19 @@ struct Reconnection {
     if let api = response["api"], start.change.apiAddress == nil {
       start.change.apiAddress = .some(api["address"]?.string.flatMap { IPv4Address($0) })
     }
-    start.steps.done("cluster", "verified the control plane host \(address) against the CA")
-    for step in ReconnectionPlan.steps(member: try await member(of: plan, start: start)) {
+    start.steps.printStep("cluster", "verified the control plane host \(address) against the CA")
+    for step in ReconnectionPlan.steps(member: try await memberPlan(of: plan, start: start)) {
       switch step {
       case .stopHost: try ClusterStop(plan: plan, directory: directory, steps: start.steps).run()
       case .fetchServers: try await fetchServers(from: address, plan)
       case .moveMemberDataAside:
-        let data = MemberData(path: directory.data(of: ClusterPlan.Member(of: localHost).name))
-        if let previous = try data.moveAside() { start.steps.done("previous data", previous) }
+        let data = MemberDataDirectory(path: directory.dataPath(of: ClusterPlan.Member(of: localHost).name))
+        if let previous = try data.moveAside() { start.steps.printStep("previous data", previous) }
       case .restartComponents:
         guard try restartHostAgent() else { continue }
         let replaced = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
           .updateServerLists()
-        start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
+        start.steps.printStep("processes", "\(replaced.count) restarted with the new server addresses")
       case .checkServers:
         let servers = try ClusterPlan.existing(in: directory).otherServers(with: .controlPlane)
         guard servers.contains(where: { $0.address == address }) else {
@@ -66,8 +66,8 @@ struct Reconnection {
     guard plan.roles == .node, !plan.hasSingleCA, let membership = plan.membership,
       let virtual = membership.apiAddress
     else { return nil }
-    if !Files.exists(directory.session(of: membership.host.name)),
-      let address = try? await client.address(of: "\(virtual)"),
+    if !Files.exists(directory.sessionFile(of: membership.host.name)),
+      let address = try? await client.controlPlaneAddress(of: "\(virtual)"),
       !membership.servers.hosts.contains(where: { $0.address == address })
     {
       try await fetchServers(from: address, plan)
@@ -88,7 +88,7 @@ struct Reconnection {
     if let problem = plan.routingProblems.first { throw problem }
     try stop.run()
     try Files.replace(directory.clusterFile, with: plan.encoded)
-    steps.done(
+    steps.printStep(
       "overlay", "changed to \(overlay.rawValue); the host is stopped until it starts again")
   }
 
@@ -99,7 +99,7 @@ struct Reconnection {
     -> JSONValue
   {
     do {
-      return try await client.renew(plan.withOnlyServer(at: address), replacesCAs: true)
+      return try await client.renewCertificates(plan.withOnlyServer(at: address), replacesCAs: true)
         .response
     } catch let failure as CommandError where failure.cause == .connectionFailed {
       throw CommandError(
@@ -110,13 +110,13 @@ struct Reconnection {
     }
   }
 
-  private func member(of plan: ClusterPlan, start: ClusterStart) async throws -> MemberPlan? {
+  private func memberPlan(of plan: ClusterPlan, start: ClusterStart) async throws -> MemberPlan? {
     guard !plan.members.isEmpty, !plan.otherEndpoints.isEmpty else { return nil }
     let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let store = HostStore(try access.client(plan.otherEndpoints))
-    return try await store.closing { try await store.members(for: host) }
+    return try await store.closingAfter { try await store.memberPlan(for: host) }
   }
 
   /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
@@ -132,7 +132,7 @@ struct Reconnection {
 }
 
 extension FlagSet {
-  mutating func declareServer() {
+  mutating func declareServerFlag() {
     declare(
       "server", .text,
       help: "address of a control plane host from which to get the cluster's current servers, "

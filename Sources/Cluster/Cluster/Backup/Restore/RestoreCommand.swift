@@ -8,7 +8,7 @@ extension Command {
     "restore", summary: "Restore a cluster from a backup, on this host or a new one.",
     operands: .files
   ) {
-    var flags = FlagSet.ofCluster("keelson restore", operands: "FILE | s3://BUCKET/KEY")
+    var flags = FlagSet.forClusterCommand("keelson restore", operands: "FILE | s3://BUCKET/KEY")
     flags.declare(
       "passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
     flags.declare(
@@ -48,7 +48,7 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       runOnEventLoop { loop in
-        guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
+        guard values.operands.count == 1 else { throw InvalidFlagError("expected one backup file") }
         let steps = StepPrinter()
         let directory = try ClusterDirectory(clusterPath(values))
         let claims = try ClaimRestore(values)
@@ -56,11 +56,11 @@ extension Command {
         if values.boolean("rehearse") {
           let result = try RehearsalProcess.run(source, printsSteps: true)
           try result.requirePassed()
-          steps.heading("The rehearsal passed: \(result.message).")
+          steps.printHeading("The rehearsal passed: \(result.message).")
           return 0
         }
         let archive = try source.verify(steps: steps)
-        steps.done(
+        steps.printStep(
           "backup",
           "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
         if let claims {
@@ -77,8 +77,8 @@ extension Command {
           try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
             .run(volumes, from: archive)
         }
-        steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
-        for line in target?.nextSteps(archive, in: directory) ?? [] { printOutput(line) }
+        steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
+        for line in target?.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
         return 0
       }
     }
@@ -86,14 +86,14 @@ extension Command {
 }
 
 extension RestoreTarget {
-  fileprivate func nextSteps(_ archive: BackupArchive, in directory: ClusterDirectory) -> [String] {
+  fileprivate func nextStepsLines(_ archive: BackupArchive, in directory: ClusterDirectory) -> [String] {
     var lines: [String] = []
     if !plan.isStoreOnly {
       lines += ["To use kubectl:", "  export KUBECONFIG=\(directory.kubeconfig.shellWord)"]
     }
     let hasMoved = plan.membership?.host.address != source.membership?.host.address
     // A backup has no images.
-    let outdated = AddOnHost.enabled(plan, in: directory).map(\.host.addOn).filter {
+    let outdated = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn).filter {
       hasMoved || directory.path != archive.manifest.directory || !$0.packedPrograms.isEmpty
     }
     if !outdated.isEmpty {

@@ -24,10 +24,10 @@ extension ClusterDirectory {
   }
 
   /// Implements `keelson up --ignore-restore`.
-  func ignoreRestore() throws {
+  func ignoreRestoreConflict() throws {
     let host = try ClusterPlan.existing(in: self).requireMembership().host
     guard host.roles.isServer else {
-      throw BadFlag("--ignore-restore applies only to store and control plane hosts")
+      throw InvalidFlagError("--ignore-restore applies only to store and control plane hosts")
     }
     try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
     // Earlier releases record such a stop as a removal.

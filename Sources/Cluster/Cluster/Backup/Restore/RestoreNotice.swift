@@ -15,7 +15,7 @@ struct RestoreNotice {
   let loop: EventLoop
 
   /// Notifies the replaced servers. Returns when to do so again, or nil if none is left.
-  func send() async throws -> Duration? {
+  func notifyReplacedServers() async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     let membership = try plan.requireMembership()
     let saved = try ReplacedServers(in: directory)
@@ -27,26 +27,26 @@ struct RestoreNotice {
     let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
       let client = BootstrapClient(directory: directory, loop: loop)
       // These hosts are expected to be off.
-      guard let response = try? await client.notify(address, body, plan) else {
+      guard let response = try? await client.sendRestoreNotice(address, body, plan) else {
         return try await client.hasDifferentCAs(at: address, plan)
       }
       return response["isOtherCluster"]?.bool != false
     }
     for case (let address, true) in zip(replaced.addresses, conflicts) {
-      try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
+      try directory.updateRestoreConflict { $0.recordOtherCluster(at: address, now: Machine.wallTime()) }
     }
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
   /// Handles a notice. Returns true if this host keeps running although it is not part of the
   /// restored cluster.
-  func receive(_ body: JSONValue, logger: Logger) async throws -> Bool {
+  func handleNotice(_ body: JSONValue, logger: Logger) async throws -> Bool {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,
       let address = (body["restoredHost"] ?? body["address"])?.string.flatMap({ IPv4Address($0) })
     else { return false }
     // A host that is rejoining gets its data only after the store has listed its member.
-    let hasData = plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
+    let hasData = plan.members.contains { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
     let response = try await BootstrapClient(directory: directory, loop: loop)
       .callAnyServer(
         .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
@@ -54,11 +54,11 @@ struct RestoreNotice {
     guard isReplaced || response["hasMember"]?.bool == false else { return false }
     let restore = RestoreConflict.restoreTime(
       age: response["restoreAgeSeconds"]?.int64, now: Machine.wallTime())
-    let hasServed = try await ServingCheck(directory: directory, loop: loop).hasServed(
+    let hasServed = try await ClusterServingCheck(directory: directory, loop: loop).hasServed(
       since: restore, on: address)
     // With a single CA, a node's serving certificate could pass for that of a control plane host.
     if hasServed || plan.hasSingleCA {
-      try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
+      try directory.updateRestoreConflict { $0.recordOtherCluster(at: address, now: Machine.wallTime()) }
       return true
     }
     let advice = isReplaced ? "see 'keelson status'" : "run 'keelson up --server \(address)'"

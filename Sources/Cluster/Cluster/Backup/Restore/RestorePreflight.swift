@@ -54,12 +54,12 @@ struct RestorePreflight {
   /// ARP also finds a host behind an IP firewall.
   func checkAddresses(isForced: Bool) throws {
     guard let membership = target.plan.membership else { return }
-    let pool = try BalancerFlags.addresses(target.plan.controllerFlags[BalancerFlags.pool] ?? "")
+    let pool = try BalancerFlags.parseAddressPool(target.plan.controllerFlags[BalancerFlags.pool] ?? "")
     let balancers = (0..<(isForced ? 0 : 1 << 16)).lazy
       .compactMap { membership.hostNetwork.subnet($0, prefixLength: 32)?.first }
       .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax).map(\.self)
     let servers = balancers.isEmpty ? [] : target.oldHosts.filter(\.roles.isServer).map(\.address)
-    let used = try AddressConflictDetector.used(
+    let used = try AddressConflictDetector.addressesInUse(
       among: Set(Array(balancers) + servers + [membership.apiAddress].compactMap(\.self)),
       onLinkOf: membership.host.address)
     if let address = membership.apiAddress, used.contains(address) {
@@ -93,7 +93,7 @@ struct RestorePreflight {
       let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: port))
       while Machine.now() < deadline {
         try await loop.sleep(for: .milliseconds(20))
-        try socket.pendingError()
+        try socket.throwPendingError()
         if (try? socket.peerAddress()) != nil { return true }
       }
       return false

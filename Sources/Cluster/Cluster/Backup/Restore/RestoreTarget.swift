@@ -22,7 +22,7 @@ struct RestoreTarget {
     _ archive: BackupArchive, existing: ClusterPlan?, isNewHost: Bool, values: FlagValues,
     directory: ClusterDirectory
   ) throws {
-    source = try Self.plan(in: archive)
+    source = try Self.readPlan(in: archive)
     plan = existing ?? source
     guard (plan.membership == nil) == (source.membership == nil) else {
       throw RestoreRejection.otherKind(isMultiHost: plan.membership != nil)
@@ -32,17 +32,17 @@ struct RestoreTarget {
       if let flag = ["name", "address", "roles", "api-address", "overlay"].first(
         where: values.isGiven)
       {
-        throw BadFlag("--\(flag) applies only to the backup of a multi-host cluster")
+        throw InvalidFlagError("--\(flag) applies only to the backup of a multi-host cluster")
       }
       return
     }
-    var history = Self.history(in: archive, of: source)
+    var history = Self.readHostHistory(in: archive, of: source)
     if existing != nil {
       let older = history
       history = try HostHistory(in: directory)
-      history.addUnknown(membership.servers.hosts + [membership.host], backup: older)
+      history.addUnknownHosts(membership.servers.hosts + [membership.host], backup: older)
     }
-    let host = try Self.host(values, after: membership.host, isExistingHost: existing != nil)
+    let host = try Self.restoredHost(values, after: membership.host, isExistingHost: existing != nil)
     let hosts =
       existing == nil
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
@@ -50,11 +50,11 @@ struct RestoreTarget {
     self.hosts = hosts
     oldHosts = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
     var newMembership = try HostPreflight.membership(of: hosts.localHost, in: plan)
-    newMembership.update(api: membership.api)
+    newMembership.updateAPISettings(api: membership.api)
     try chooseAPIAddress(&newMembership, values, isNewHost: isNewHost)
     plan.setMembership(newMembership)
     if values.isGiven("overlay") {
-      guard isNewHost else { throw BadFlag("--overlay applies only to a restore on a new host") }
+      guard isNewHost else { throw InvalidFlagError("--overlay applies only to a restore on a new host") }
       plan.network.overlay = try ProxyFlags(values: values).overlay()
       try plan.checkRoutingFamilies()
     }
@@ -63,7 +63,7 @@ struct RestoreTarget {
     }
   }
 
-  static func plan(in archive: BackupArchive) throws -> ClusterPlan {
+  static func readPlan(in archive: BackupArchive) throws -> ClusterPlan {
     let plan: ClusterPlan
     do throws(ClusterFileError) {
       plan = try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes())
@@ -86,44 +86,44 @@ struct RestoreTarget {
     return plan
   }
 
-  private static func history(in archive: BackupArchive, of source: ClusterPlan) -> HostHistory {
-    func json(_ name: String) -> JSONValue? {
+  private static func readHostHistory(in archive: BackupArchive, of source: ClusterPlan) -> HostHistory {
+    func parseClusterFile(_ name: String) -> JSONValue? {
       archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
     }
-    var history = HostHistory(json("pki/host-history.json"))
-    let servers = HostList(json("servers.json")) ?? source.membership?.servers ?? HostList()
-    history.addUnknown(servers.hosts + [source.membership?.host].compactMap(\.self))
+    var history = HostHistory(parseClusterFile("pki/host-history.json"))
+    let servers = HostList(parseClusterFile("servers.json")) ?? source.membership?.servers ?? HostList()
+    history.addUnknownHosts(servers.hosts + [source.membership?.host].compactMap(\.self))
     return history
   }
 
   /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the
   /// backup.
-  private static func host(_ values: FlagValues, after previous: Host, isExistingHost: Bool) throws
+  private static func restoredHost(_ values: FlagValues, after previous: Host, isExistingHost: Bool) throws
     -> Host
   {
     let required: HostRoles = [.store, .controlPlane]
     let roles = values.isGiven("roles") ? try values.roles() : previous.roles.union(required)
     guard roles.isSuperset(of: required) else {
-      throw BadFlag("--roles: must include both \"store\" and \"control-plane\" for a restore")
+      throw InvalidFlagError("--roles: must include both \"store\" and \"control-plane\" for a restore")
     }
     guard isExistingHost else {
       var flags = FlagSet(command: "")
-      flags.declareHost(roles: "\(roles)")
+      flags.declareHostFlags(roles: "\(roles)")
       let hostFlags = ["name", "address"].filter(values.isGiven).map {
         "--\($0)=\(values.text($0))"
       }
-      var host = try HostPreflight.host(try flags.parse(hostFlags), towards: nil)
+      var host = try HostPreflight.makeHost(try flags.parse(hostFlags), towards: nil)
       host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
       return host
     }
     guard !values.isGiven("name") || values.text("name") == previous.name else {
-      throw BadFlag("--name: this host is already in the cluster as \(previous.name)")
+      throw InvalidFlagError("--name: this host is already in the cluster as \(previous.name)")
     }
     let address = try values.address("address") ?? previous.address
     if address == previous.address, roles == previous.roles { return previous }
     var host = Host(name: previous.name, address: address, roles: roles)
     (host.uid, host.podRangeIndex) = (previous.uid, previous.podRangeIndex)
-    if let validationError = host.validationError { throw BadFlag("--address: \(validationError)") }
+    if let validationError = host.validationError { throw InvalidFlagError("--address: \(validationError)") }
     return host
   }
 
@@ -132,7 +132,7 @@ struct RestoreTarget {
   ) throws {
     if values.isGiven("api-address") {
       guard isNewHost else {
-        throw BadFlag("--api-address applies only to a restore on a new host")
+        throw InvalidFlagError("--api-address applies only to a restore on a new host")
       }
       membership.apiAddress =
         values.text("api-address") == "none" ? nil : try values.address("api-address")

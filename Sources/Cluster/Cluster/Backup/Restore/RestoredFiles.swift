@@ -20,22 +20,22 @@ struct RestoredFiles {
     if !Files.exists(directory.clusterFile) { try moveKeysAside() }
     let generated = ["cluster.json", "servers.json", "pki/host-history.json"]
     for (name, contents) in archive.clusterFiles.sorted(by: { $0.key < $1.key })
-    where !generated.contains(name) && !name.hasPrefix(bytes: FlagFile.entryPrefix) {
+    where !generated.contains(name) && !name.hasPrefix(bytes: FlagReferencedFile.entryPrefix) {
       let path = "\(directory.path)/\(name)"
       if !Files.exists(path) {
         let isPublic = name.hasSuffix(bytes: ".crt") || name.hasSuffix(bytes: ".pub")
         try Files.update(path, to: contents, mode: isPublic ? 0o644 : 0o600)
       } else if name.hasSuffix(bytes: ".yaml"), try Files.read(path) != contents {
-        steps.done("settings", "kept \(path), which differs from the backup")
+        steps.printStep("settings", "kept \(path), which differs from the backup")
       }
     }
-    for file in FlagFile.all(of: target.plan) {
+    for file in FlagReferencedFile.all(of: target.plan) {
       guard let contents = archive.clusterFiles[file.entry] else { continue }
       if !Files.exists(file.path) {
         try Files.update(file.path, to: contents)
-        steps.done("settings", "restored \(file.path) for --\(file.flag)")
+        steps.printStep("settings", "restored \(file.path) for --\(file.flag)")
       } else if (try? Files.read(file.path)) != contents {
-        steps.done("settings", "kept \(file.path), which differs from the backup")
+        steps.printStep("settings", "kept \(file.path), which differs from the backup")
       }
     }
     if let hosts = target.hosts {
@@ -49,16 +49,16 @@ struct RestoredFiles {
       try HostMembership.saveServers(HostList(), in: directory)
     }
     try Files.replace(directory.clusterFile, with: target.plan.encoded)
-    steps.done("keys and settings", "restored to \(directory.path)")
+    steps.printStep("keys and settings", "restored to \(directory.path)")
   }
 
   /// Keys in a directory without a cluster may belong to another cluster.
   private func moveKeysAside() throws {
     let names = try Files.list(directory.pki).filter {
-      "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberData.previousPrefix)
+      "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberDataDirectory.previousPrefix)
     }
-    if let previous = try MemberData.moveAside(names, in: directory.pki) {
-      steps.done("previous keys", previous)
+    if let previous = try MemberDataDirectory.moveAside(names, in: directory.pki) {
+      steps.printStep("previous keys", previous)
     }
   }
 }
@@ -66,13 +66,13 @@ struct RestoredFiles {
 extension ClusterDirectory {
   var restoreJournalFile: String { run + "/restore.json" }
 
-  func restoreJournal() throws -> RestoreJournal? {
+  func readRestoreJournal() throws -> RestoreJournal? {
     guard Files.exists(restoreJournalFile) else { return nil }
     return RestoreJournal(try? JSONValue(parsing: try Files.read(restoreJournalFile)))
   }
 
   /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
-  func requireNoRestore() throws {
+  func requireNoInterruptedRestore() throws {
     guard Files.exists(restoreJournalFile) else { return }
     throw CommandError(.restoreUnfinished(directory: path))
   }

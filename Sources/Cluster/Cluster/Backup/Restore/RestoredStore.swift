@@ -5,7 +5,7 @@ import Linux
 import StoreServer
 
 /// Builds the data directories of this host's store members from the snapshot in a backup.
-struct RestoredStore {
+struct StoreDataRestore {
   let archive: BackupArchive
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -25,7 +25,7 @@ struct RestoredStore {
 
   /// Builds each member's data in a staging directory. The current data is unchanged, so members
   /// can be running.
-  func prepare(currentRevision: Int64?) throws {
+  func stageMemberData(currentRevision: Int64?) throws {
     let temporaryKey = directory.run + "/restore.key"
     // If it cannot be removed, the next restore replaces it.
     defer { try? Files.removeTree(temporaryKey) }
@@ -38,42 +38,42 @@ struct RestoredStore {
     let snapshot = try BackupFile(file.procPath)
     do {
       let status = try snapshot.status()
-      let increase = RestoreRevision.increase(
+      let increase = RestoreRevision.revisionBump(
         snapshot: status.revision, created: archive.manifest.created, current: currentRevision,
         now: Machine.wallTime())
       for member in plan.members {
-        try Files.removeTree(data(of: member).stagingDirectory)
-        let flags = flags(of: member, increase: increase, keyFile: keyFile)
+        try Files.removeTree(dataDirectory(of: member).stagingDirectory)
+        let flags = restoreFlags(of: member, increase: increase, keyFile: keyFile)
         _ = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
-        steps.done(
+        steps.printStep(
           "member \(member.name)",
           "\(status.keys) keys of revision \(status.revision), "
             + "continuing at \(status.revision + increase)" + (isEncrypted ? ", encrypted" : ""))
       }
     } catch {
-      for member in plan.members { try? Files.removeTree(data(of: member).stagingDirectory) }
+      for member in plan.members { try? Files.removeTree(dataDirectory(of: member).stagingDirectory) }
       let reason = "\(error)".replacing(bytes: file.procPath, with: "the store snapshot")
       throw CommandError("cannot restore \(archive.name): \(reason)")
     }
     try file.close()
   }
 
-  func replace() throws {
+  func replaceMemberData() throws {
     for member in plan.members {
-      if let previous = try data(of: member).moveAside() { steps.done("previous data", previous) }
-      try data(of: member).installStagedData()
+      if let previous = try dataDirectory(of: member).moveAside() { steps.printStep("previous data", previous) }
+      try dataDirectory(of: member).installStagedData()
     }
   }
 
-  private func data(of member: ClusterPlan.Member) -> MemberData {
-    MemberData(path: directory.data(of: member.name))
+  private func dataDirectory(of member: ClusterPlan.Member) -> MemberDataDirectory {
+    MemberDataDirectory(path: directory.dataPath(of: member.name))
   }
 
-  private func flags(of member: ClusterPlan.Member, increase: Int64, keyFile: String?) -> [String] {
+  private func restoreFlags(of member: ClusterPlan.Member, increase: Int64, keyFile: String?) -> [String] {
     let address = plan.membership?.host.address ?? .loopback
     let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
     return [
-      "--data-dir", data(of: member).stagingDirectory, "--name", member.name,
+      "--data-dir", dataDirectory(of: member).stagingDirectory, "--name", member.name,
       "--initial-advertise-peer-urls", member.peerURL(at: address),
       "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
       "--bump-revision", "\(increase)",
@@ -85,16 +85,16 @@ struct RestoredStore {
   private func extractSnapshot() throws -> FileDescriptor {
     if isEncrypted {
       var contents = ByteBuffer()
-      try archive.read(prefix: BackupFormat.snapshotPath) { event in
+      try archive.readEntries(prefix: BackupFormat.snapshotPath) { event in
         if case .contents(let bytes) = event { contents.write(bytes) }
       }
-      return try Files.seal(contents.take(), named: "snapshot")
+      return try Files.makeSealedExecutable(contents.take(), named: "snapshot")
     }
     let path = directory.run + "/restore.db"
     do {
       let file = try Files.open(path, [.read, .write, .create, .truncate], mode: 0o600)
       try Files.remove(path)
-      try archive.read(prefix: BackupFormat.snapshotPath) { event in
+      try archive.readEntries(prefix: BackupFormat.snapshotPath) { event in
         if case .contents(let bytes) = event { try file.write(bytes) }
       }
       return try file.duplicate()

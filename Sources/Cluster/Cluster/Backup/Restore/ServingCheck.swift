@@ -6,15 +6,15 @@ import Linux
 import StoreClient
 
 /// Checks whether a server's cluster has a quorum and a connected node, for `RestoreConflict`.
-struct ServingCheck {
+struct ClusterServingCheck {
   let directory: ClusterDirectory
   let loop: EventLoop
 
   /// Records the result, so that it outlasts a restart. Returns when to check again.
-  func record() async throws -> Duration? {
+  func checkAndRecord() async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer else { return nil }
-    try await observe(plan, uptime: uptime(), restore: nil)
+    try await probeCluster(plan, uptime: supervisorUptime(), restore: nil)
     return RestoreConflict.startupPeriod + .seconds(1)
   }
 
@@ -25,24 +25,24 @@ struct ServingCheck {
     let endpoint = HealthEndpoint(directory: directory, loop: loop)
     let reports = try await plan.otherServers(with: .store).filter { $0.address != restored }
       .concurrentMap {
-        await endpoint.observe($0, plan: plan).report
+        await endpoint.fetchHealth($0, plan: plan).report
       }
     let others = reports.compactMap { $0?.uptimeSeconds }
-    try await observe(plan, uptime: others.reduce(uptime(), max), restore: restore)
+    try await probeCluster(plan, uptime: others.reduce(supervisorUptime(), max), restore: restore)
     return try RestoreConflict(in: directory).hasServed(since: restore)
   }
 
-  private func uptime() throws -> Int64 {
-    try ClusterProcesses(directory: directory).supervisor().map(HostHealth.age) ?? 0
+  private func supervisorUptime() throws -> Int64 {
+    try ClusterProcesses(directory: directory).supervisor().map(HostHealth.ageInSeconds) ?? 0
   }
 
-  private func observe(_ plan: ClusterPlan, uptime: Int64, restore: WallTime?) async throws {
+  private func probeCluster(_ plan: ClusterPlan, uptime: Int64, restore: WallTime?) async throws {
     // After a restore on a host of the cluster, that host's member has the restored data.
     let localEndpoints = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(localEndpoints))
     // The reads fail without a quorum.
-    let isServing = try? await store.closing {
+    let isServing = try? await store.closingAfter {
       for host in try await store.records().hostList.hosts where host.roles.contains(.node) {
         if try await store.hasHeartbeat(host.name) { return true }
       }
@@ -50,7 +50,7 @@ struct ServingCheck {
     }
     guard isServing == true else { return }
     try directory.updateRestoreConflict {
-      $0.observeServing(uptime: .seconds(uptime), restore: restore, now: Machine.wallTime())
+      $0.recordServing(uptime: .seconds(uptime), restore: restore, now: Machine.wallTime())
     }
   }
 }

@@ -11,14 +11,14 @@ struct S3Backup {
 
   /// Returns nil if the argument is not an `s3://` URL.
   init?(_ argument: String?, values: FlagValues) throws {
-    guard let location = try argument.flatMap(S3Flags.location) else {
+    guard let location = try argument.flatMap(S3Flags.parseLocation) else {
       if let flag = S3Flags.names.first(where: { values.source(of: $0) == .commandLine }) {
-        throw BadFlag("--\(flag) requires a URL such as s3://BUCKET/KEY")
+        throw InvalidFlagError("--\(flag) requires a URL such as s3://BUCKET/KEY")
       }
       return nil
     }
     self.location = location
-    client = try S3Client(S3Flags.access(values))
+    client = try S3Client(S3Flags.accessSettings(values))
   }
 
   /// Writes the archive to a temporary file and uploads it. If the URL is a prefix, a timestamped
@@ -56,12 +56,12 @@ struct S3Backup {
 
   /// Downloads the backup. A prefix selects the newest backup below it.
   func download(steps: StepPrinter) throws -> BackupSource {
-    let source = location.isPrefix ? try newest() : location
+    let source = location.isPrefix ? try newestBackupLocation() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let file = try Self.temporaryFile(in: parent)
     defer { extendLifetime(file) }
     try client.download(source, to: file.procPath, in: parent, steps: steps)
-    steps.done("s3", "downloaded \(source)")
+    steps.printStep("s3", "downloaded \(source)")
     return try BackupSource(path: file.procPath, name: source.description)
   }
 
@@ -79,15 +79,15 @@ struct S3Backup {
     }
   }
 
-  private func newest() throws -> S3Location {
+  private func newestBackupLocation() throws -> S3Location {
     let formats = [BackupSeries.Format.archive, .encryptedArchive]
     let backups = try client.list(location).filter { object in
       formats.contains { object.key.hasSuffix(bytes: $0.rawValue) }
     }
-    func rank(_ object: S3Listing.Object) -> (WallTime, WallTime, String) {
-      (.created(backupName: object.key, modified: object.modified), object.modified, object.key)
+    func sortKey(_ object: S3Listing.Object) -> (WallTime, WallTime, String) {
+      (.creationTime(backupName: object.key, modified: object.modified), object.modified, object.key)
     }
-    guard let newest = backups.max(by: { rank($0) < rank($1) }) else {
+    guard let newest = backups.max(by: { sortKey($0) < sortKey($1) }) else {
       throw CommandError(
         "cannot find a backup in \(location): no object's name ends with .tar or .tar.enc",
         advice: "check the prefix with 'keelson backups list \(location)'")

@@ -14,19 +14,19 @@ extension S3Client {
   /// Uploads a file, and then reads the object to verify it. An object that differs is deleted.
   func upload(_ path: String, to location: S3Location, steps: StepPrinter?) throws {
     let expected = try withErrorContext("upload \(location)") {
-      try put(path, at: location, steps: steps)
+      try putFile(path, at: location, steps: steps)
     }
     let actual = try withErrorContext("verify \(location) after the upload") {
       let digest = Digest(.sha256)
       var progress = BackupProgress("verifying upload", steps: steps)
-      try read(location) { part in
+      try readObject(location) { part in
         digest.update(part)
-        progress.add(part.count)
+        progress.addProcessedBytes(part.count)
       }
       return digest.finish()
     }
     if actual == expected {
-      steps?.done("s3", "uploaded and verified \(location)")
+      steps?.printStep("s3", "uploaded and verified \(location)")
       return
     }
     try delete(location)
@@ -42,10 +42,10 @@ extension S3Client {
     try withErrorContext("download \(location)") {
       let file = try Files.open(path, [.write, .create, .truncate])
       var progress = BackupProgress("downloading", steps: steps)
-      try read(location) { part in
-        try BackupReserve.check(writing: part.count, to: directory)
+      try readObject(location) { part in
+        try BackupDiskReserve.requireFreeSpace(writing: part.count, to: directory)
         try file.write(part)
-        progress.add(part.count)
+        progress.addProcessedBytes(part.count)
       }
     }
   }
@@ -78,7 +78,7 @@ extension S3Client {
   }
 
   /// Returns the SHA-256 hash of the uploaded data.
-  private func put(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes {
+  private func putFile(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes {
     let file = try Files.open(path, .read)
     let size = try file.status().size
     let partBytes = Int(max(Self.partBytesMin, size / Self.partsMax + 1))
@@ -88,7 +88,7 @@ extension S3Client {
       return Digest.hash(body, .sha256)
     }
     let created = try send(S3Request("POST", location, query: ["uploads": ""]))
-    guard let id = S3Document(created.body)["UploadId"] else {
+    guard let id = S3XMLDocument(created.body)["UploadId"] else {
       throw CommandError("cannot upload \(location): the server returned no upload ID")
     }
     let digest = Digest(.sha256)
@@ -101,27 +101,27 @@ extension S3Client {
         let query = ["uploadId": id, "partNumber": "\(tags.count + 1)"]
         let response = try send(S3Request("PUT", location, query: query, body: part))
         tags.append(response.fields["etag"]?.text ?? "")
-        progress.add(part.count)
+        progress.addProcessedBytes(part.count)
       }
-      try complete(id, of: location, tags: tags)
+      try completeMultipartUpload(id, of: location, tags: tags)
     } catch {
-      abort(id, of: location)
+      abortMultipartUpload(id, of: location)
       throw error
     }
     return digest.finish()
   }
 
-  private func complete(_ id: String, of location: S3Location, tags: [String]) throws {
+  private func completeMultipartUpload(_ id: String, of location: S3Location, tags: [String]) throws {
     do {
-      let body = S3Document.completion(ofParts: tags)
+      let body = S3XMLDocument.completeUploadBody(ofParts: tags)
       try send(S3Request("POST", location, query: ["uploadId": id], body: body))
     } catch {
       // A retry gets this error if only the first response was lost. The verification decides.
-      guard (error as? Rejection)?.document["Code"] == "NoSuchUpload" else { throw error }
+      guard (error as? ErrorResponse)?.document["Code"] == "NoSuchUpload" else { throw error }
     }
   }
 
-  private func abort(_ id: String, of location: S3Location) {
+  private func abortMultipartUpload(_ id: String, of location: S3Location) {
     do {
       _ = try withErrorContext("abort the upload of \(location)") {
         try send(S3Request("DELETE", location, query: ["uploadId": id]))

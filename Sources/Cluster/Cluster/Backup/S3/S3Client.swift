@@ -14,14 +14,14 @@ import Transport
 struct S3Client {
   private let access: S3Access
   private let connections: RegistryConnections
-  private let proxies = HTTPProxies(environment: Machine.environmentValue)
+  private let proxies = HTTPProxySettings(environment: Machine.environmentValue)
   private let caFile: MemoryFile?
   private let hasResponded = Guarded(false)
 
   /// An error response of the server.
-  struct Rejection: Error {
+  struct ErrorResponse: Error {
     let status: Int
-    let document: S3Document
+    let document: S3XMLDocument
     /// The bucket's region, if the response names it.
     var region: String?
     var retryAfter: Duration?
@@ -37,7 +37,7 @@ struct S3Client {
     let descriptor: FileDescriptor
 
     init(_ contents: String) throws(Errno) {
-      descriptor = try Files.seal(Bytes(contents), named: "s3-ca")
+      descriptor = try Files.makeSealedExecutable(Bytes(contents), named: "s3-ca")
     }
   }
 
@@ -61,10 +61,10 @@ struct S3Client {
   func send(_ request: S3Request) throws -> (fields: HeaderFields, body: Bytes) {
     try retrying { _ in
       try sendOnce(request) { response in
-        let body = try Self.body(of: response)
+        let body = try Self.readBody(of: response)
         // CompleteMultipartUpload can fail after it has sent the status 200.
-        if let error = S3Document(body).elements("Error").first {
-          throw Rejection(status: Int(response.status.rawValue), document: error)
+        if let error = S3XMLDocument(body).elements("Error").first {
+          throw ErrorResponse(status: Int(response.status.rawValue), document: error)
         }
         return (response.fields, body)
       }
@@ -72,7 +72,7 @@ struct S3Client {
   }
 
   /// Passes each byte of an object to `write` once. An interrupted transfer resumes where it ended.
-  func read(_ location: S3Location, write: (Bytes) throws -> Void) throws {
+  func readObject(_ location: S3Location, write: (Bytes) throws -> Void) throws {
     var tag: Bytes?
     try retrying { offset in
       try sendOnce(S3Request("GET", location), from: offset) { response in
@@ -83,7 +83,7 @@ struct S3Client {
         tag = response.fields["etag"]
         // A server may ignore the range.
         var bytesToSkip = response.status.rawValue == 206 ? 0 : offset
-        while let part = try response.connection.read() {
+        while let part = try response.connection.readBodyChunk() {
           let new = part.dropFirst(min(bytesToSkip, part.count))
           bytesToSkip -= part.count - new.count
           try write(new)
@@ -96,7 +96,7 @@ struct S3Client {
   /// Retries `attempt` after temporary failures. The retry limits are reset whenever it makes
   /// progress.
   private func retrying<Value>(_ attempt: (_ progress: inout Int) throws -> Value) throws -> Value {
-    var random = PRNG(seed: Machine.randomWord())
+    var random = PRNG(seed: Machine.randomUInt64())
     var (progress, failures, since) = (0, 0, Machine.now())
     while true {
       let before = progress
@@ -106,12 +106,12 @@ struct S3Client {
         if progress > before { (failures, since) = (0, Machine.now()) }
         failures += 1
         guard Self.isTemporary(error), Machine.now() - since < Self.retryPeriod,
-          failures < Self.firstContactAttemptsMax || hasResponded.with({ $0 })
+          failures < Self.firstContactAttemptsMax || hasResponded.withLock({ $0 })
         else { throw error }
         if failures == Self.firstContactAttemptsMax {
           printError("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
         }
-        let requested = (error as? Rejection)?.retryAfter ?? .zero
+        let requested = (error as? ErrorResponse)?.retryAfter ?? .zero
         guard requested <= Self.retryPeriod else { throw error }
         let delay = max(requested, Self.backoff.delay(afterFailures: failures, random: &random))
         _ = try EventLoop().run(atMost: delay) { false }
@@ -126,7 +126,7 @@ struct S3Client {
       return try body()
     } catch let error as CommandError {
       throw error
-    } catch let error as Rejection {
+    } catch let error as ErrorResponse {
       // Some messages repeat the access key ID, and nodes can read the errors of scheduled backups.
       let detail = [error.document["Code"], error.document["Message"]].compactMap(\.self)
         .joined(separator: ": ").replacing(bytes: access.accessKeyID, with: "ACCESS_KEY_ID")
@@ -137,7 +137,7 @@ struct S3Client {
       throw CommandError("\(subject): \(HTTPClientError.rejectedByProxy(status))")
     } catch let error as HTTPClientError {
       let advice =
-        hasResponded.with { $0 }
+        hasResponded.withLock { $0 }
         ? "check the network and the server"
         : "check --s3-endpoint, and --s3-ca-file for a private CA"
       throw CommandError("\(subject): \(error)", advice: advice)
@@ -163,12 +163,12 @@ struct S3Client {
       Bytes(request.method), url, fields: fields, body: request.body,
       through: try proxies.proxy(for: url)
     ) { response in
-      hasResponded.with { $0 = true }
+      hasResponded.withLock { $0 = true }
       let status = Int(response.status.rawValue)
       guard (200..<300).contains(status) else {
-        let document = S3Document(try Self.body(of: response))
+        let document = S3XMLDocument(try Self.readBody(of: response))
         let region = response.fields["x-amz-bucket-region"]?.text ?? document["Region"]
-        throw Rejection(
+        throw ErrorResponse(
           status: status, document: document, region: region == access.region ? nil : region,
           retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime()))
       }
@@ -176,9 +176,9 @@ struct S3Client {
     }
   }
 
-  private static func body(of response: RegistryConnections.Response) throws -> Bytes {
+  private static func readBody(of response: RegistryConnections.Response) throws -> Bytes {
     var body = ByteBuffer()
-    while let part = try response.connection.read() {
+    while let part = try response.connection.readBodyChunk() {
       guard body.count < documentBytesMax else {
         throw HTTPClientError.bodyTooLarge(bytesMax: documentBytesMax)
       }
@@ -191,11 +191,11 @@ struct S3Client {
     switch error as? HTTPClientError {
     case .rejectedByProxy(let status): return (502...504).contains(status.rawValue)
     case .truncated, .timedOut, .unreachable: return true
-    default: return (error as? Rejection)?.isTemporary ?? false
+    default: return (error as? ErrorResponse)?.isTemporary ?? false
     }
   }
 
-  private static func advice(for error: Rejection) -> String {
+  private static func advice(for error: ErrorResponse) -> String {
     if let region = error.region, [301, 307, 400].contains(error.status), S3Flags.isRegion(region) {
       return "the bucket is in another region; use --s3-region \(region)"
     }

@@ -27,61 +27,61 @@ enum S3Flags {
       && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
   }
 
-  static func location(_ argument: String) throws -> S3Location? {
+  static func parseLocation(_ argument: String) throws -> S3Location? {
     guard argument.hasPrefix(bytes: S3Location.scheme) else { return nil }
     guard let location = S3Location(argument) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "invalid S3 URL \"\(argument)\": expected s3://BUCKET/KEY, "
           + "without empty, '.' or '..' path segments")
     }
     return location
   }
 
-  static func access(_ values: FlagValues) throws -> S3Access {
-    guard let id = variable("AWS_ACCESS_KEY_ID"), let secret = variable("AWS_SECRET_ACCESS_KEY")
+  static func accessSettings(_ values: FlagValues) throws -> S3Access {
+    guard let id = firstEnvironmentValue("AWS_ACCESS_KEY_ID"), let secret = firstEnvironmentValue("AWS_SECRET_ACCESS_KEY")
     else {
       throw CommandError(
         "cannot access S3: the credentials are missing",
         advice: "set the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
     }
-    let token = variable("AWS_SESSION_TOKEN")
+    let token = firstEnvironmentValue("AWS_SESSION_TOKEN")
     guard [id, token ?? ""].allSatisfy({ $0.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F } }) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN must be printable ASCII without spaces")
     }
     let region =
-      values.givenText("s3-region") ?? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
+      values.givenText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
     guard isRegion(region) else {
-      throw BadFlag("--s3-region: expected a region name, such as us-east-1")
+      throw InvalidFlagError("--s3-region: expected a region name, such as us-east-1")
     }
     let endpointText =
-      values.givenText("s3-endpoint") ?? variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
+      values.givenText("s3-endpoint") ?? firstEnvironmentValue("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
     var access = S3Access(
-      endpoint: try endpoint(endpointText ?? "s3.\(region).amazonaws.com"), region: region,
+      endpoint: try endpointURL(endpointText ?? "s3.\(region).amazonaws.com"), region: region,
       accessKeyID: id, secretAccessKey: secret)
     access.sessionToken = token
     access.isVirtualHosted = values.boolean("s3-virtual-hosted")
     if access.isVirtualHosted, IPAddress(try URL(access.endpoint).host) != nil {
-      throw BadFlag("--s3-virtual-hosted requires an endpoint with a DNS name")
+      throw InvalidFlagError("--s3-virtual-hosted requires an endpoint with a DNS name")
     }
-    access.certificateAuthority = try (values.givenText("s3-ca-file") ?? variable("AWS_CA_BUNDLE"))
-      .map(certificates)
+    access.certificateAuthority = try (values.givenText("s3-ca-file") ?? firstEnvironmentValue("AWS_CA_BUNDLE"))
+      .map(readCertificates)
     return access
   }
 
   /// Without a scheme, the endpoint uses HTTPS.
-  private static func endpoint(_ endpointText: String) throws -> String {
+  private static func endpointURL(_ endpointText: String) throws -> String {
     guard
       let url = try? URL(
         endpointText.contains(bytes: "://") ? endpointText : "https://" + endpointText),
       ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
     else {
-      throw BadFlag("--s3-endpoint: expected a URL without a path, such as https://HOST:9000")
+      throw InvalidFlagError("--s3-endpoint: expected a URL without a path, such as https://HOST:9000")
     }
     return "\(url.scheme)://\(url.authority)"
   }
 
-  private static func certificates(in path: String) throws -> String {
+  private static func readCertificates(in path: String) throws -> String {
     let contents: String
     do throws(Errno) {
       contents = try Files.read(path).text
@@ -94,7 +94,7 @@ enum S3Flags {
     return contents
   }
 
-  private static func variable(_ names: String...) -> String? {
+  private static func firstEnvironmentValue(_ names: String...) -> String? {
     names.compactMap(Machine.environmentValue).first { !$0.isEmpty }
   }
 }

@@ -15,7 +15,7 @@ struct BackupDirectory {
   init(_ path: String, series: BackupSeries) throws {
     self.path = path
     self.series = series
-    try MountTable.requireMounted(path, for: "use the backup directory")
+    try MountChecks.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
       try Files.makeDirectories(path)
       for name in try Files.list(path)
@@ -32,7 +32,7 @@ struct BackupDirectory {
   /// Returns the path for a new backup. Names have a resolution of one second.
   func unusedPath(_ format: BackupSeries.Format, loop: EventLoop) async throws -> String {
     while true {
-      let file = "\(path)/\(series.name(at: Machine.wallTime(), format))"
+      let file = "\(path)/\(series.fileName(at: Machine.wallTime(), format))"
       guard Files.exists(file) else { return file }
       try await loop.sleep(for: .milliseconds(250))
     }
@@ -54,7 +54,7 @@ struct BackupDirectory {
     }
   }
 
-  static func name(of path: String) -> String {
+  static func fileName(of path: String) -> String {
     path.split(atLast: "/").map { String($0.after) } ?? path
   }
 }
@@ -73,7 +73,7 @@ extension ClusterDirectory {
       printOutput("Also delete the backups in \(backups)? [y/N] ", terminator: "")
       keepsBackups = !["y", "yes"].contains(readLine()?.lowercased())
     }
-    steps.done(keepsBackups ? "backups kept" : "backups deleted", backups)
+    steps.printStep(keepsBackups ? "backups kept" : "backups deleted", backups)
     return keepsBackups
   }
 }

@@ -11,8 +11,8 @@ struct BackupList {
 
   /// Adds this host's files, and the objects of all hosts in S3. The default directory is listed
   /// even if the cluster is down or has been removed.
-  mutating func addAll(of directory: ClusterDirectory, loop: EventLoop) async throws {
-    try add(directory: directory.backups)
+  mutating func addAllBackups(of directory: ClusterDirectory, loop: EventLoop) async throws {
+    try addLocalBackups(directory: directory.backups)
     if let plan = try ClusterPlan.read(directory), plan.roles.isServer {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
       let record = backup.savedSchedule().record
@@ -22,13 +22,13 @@ struct BackupList {
       }
       let access = StoreAccess(plan: plan, directory: directory, loop: loop)
       let settings = try await StoredBackupSettings(from: access).settings
-      if let path = settings.directory { try add(directory: path) }
-      if let s3 = settings.s3 { try add(s3.location, access: s3.access) }
+      if let path = settings.directory { try addLocalBackups(directory: path) }
+      if let s3 = settings.s3 { try addS3Backups(s3.location, access: s3.access) }
     }
     isComplete = true
   }
 
-  mutating func add(_ location: S3Location, access: S3Access) throws {
+  mutating func addS3Backups(_ location: S3Location, access: S3Access) throws {
     for object in try S3Client(access).list(location.appending("")) {
       var found = location
       found.key = object.key
@@ -37,16 +37,16 @@ struct BackupList {
     isComplete = true
   }
 
-  func show() {
+  func printTable() {
     guard !entries.isEmpty else { return isComplete ? printError("No backups found.") : () }
     let rows = entries.map {
-      let created = WallTime.created(backupName: $0.location, modified: $0.modified)
+      let created = WallTime.creationTime(backupName: $0.location, modified: $0.modified)
       return [created.rfc3339, formatMebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
     }.sorted { ($0[0], $0[2]) < ($1[0], $1[2]) }
     printOutput(TextTable.kubectl.text([["CREATED", "SIZE", "LOCATION"]] + rows), terminator: "")
   }
 
-  private mutating func add(directory: String) throws {
+  private mutating func addLocalBackups(directory: String) throws {
     guard Files.exists(directory) else { return }
     for name in try Files.list(directory) where !name.hasSuffix(bytes: BackupWriter.partialSuffix) {
       // Retention may delete the file at any time.

@@ -2,11 +2,11 @@ import ClusterCore
 import CommandKit
 import Linux
 
-extension BackupReserve {
+extension BackupDiskReserve {
   /// Throws if writing `count` bytes would leave too little space on the disk of `path`.
-  static func check(writing count: Int, to path: String) throws {
-    let disk = try Files.space(path)
-    let reserve = bytes(onDiskOf: disk.totalBytes)
+  static func requireFreeSpace(writing count: Int, to path: String) throws {
+    let disk = try Files.fileSystemSpace(path)
+    let reserve = reservedBytes(onDiskOf: disk.totalBytes)
     // Some network file systems report no size.
     guard disk.totalBytes > 0, disk.availableBytes < reserve + UInt64(count) else { return }
     throw CommandError(

@@ -7,7 +7,7 @@ extension BackupSettings {
   static func warnAboutPause() { printError("Warning: \(pauseMessage); \(pauseFix)") }
 
   /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
-  func effective(in directory: ClusterDirectory) throws -> BackupSettings {
+  func effectiveSettings(in directory: ClusterDirectory) throws -> BackupSettings {
     var settings = self
     settings.passphrase = try passphrase ?? directory.storeKey()
     if isPaused { (settings.directory, settings.s3) = (nil, nil) }
@@ -16,13 +16,13 @@ extension BackupSettings {
 
   /// Throws if the backup would be unencrypted although the store may be encrypted. A host without
   /// a member has no store encryption key, so it queries the store hosts.
-  func requireEncryptionOfStore(_ access: StoreAccess) async throws {
+  func requireEncryptionIfStoreEncrypted(_ access: StoreAccess) async throws {
     guard passphrase == nil, access.plan.members.isEmpty else { return }
     let (plan, endpoint) = (
       access.plan, HealthEndpoint(directory: access.directory, loop: access.loop)
     )
     let hosts = try await plan.otherServers(with: .store).concurrentMap {
-      await endpoint.observe($0, plan: plan)
+      await endpoint.fetchHealth($0, plan: plan)
     }
     let reports = hosts.compactMap(\.report)
     guard reports.isEmpty || reports.contains(where: \.encryptsStore) else { return }

@@ -16,7 +16,7 @@ struct StoredBackupSettings {
   /// matter most then.
   init(from access: StoreAccess) async throws {
     let store = HostStore(try access.client())
-    let entry = try await store.closing {
+    let entry = try await store.closingAfter {
       var request = RangeRequest(key: Self.key)
       if let response = try? await store.client.range(request) { return response.kvs.first }
       request.serializable = true
@@ -38,7 +38,7 @@ struct StoredBackupSettings {
       compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
       success: [RequestOp(request: .put(put))])
     let store = HostStore(try access.client())
-    guard try await store.closing({ try await store.client.txn(request).succeeded }) else {
+    guard try await store.closingAfter({ try await store.client.txn(request).succeeded }) else {
       throw CommandError(
         "cannot save the backup settings: another command has changed them",
         advice: "run this command again")

@@ -46,34 +46,34 @@ struct BackupSettingsFlags {
   private func applySchedule(to settings: inout BackupSettings) throws {
     if values.isGiven("schedule") {
       guard ["on", "off"].contains(values.text("schedule")) else {
-        throw BadFlag("--schedule: must be \"on\" or \"off\"")
+        throw InvalidFlagError("--schedule: must be \"on\" or \"off\"")
       }
       settings.isEnabled = values.text("schedule") == "on"
     }
     if values.isGiven("interval") {
       settings.interval = .seconds(values.duration("interval").components.seconds)
       guard BackupSettings.intervals.contains(settings.interval) else {
-        throw BadFlag("--interval: must be between 1m and 8784h")
+        throw InvalidFlagError("--interval: must be between 1m and 8784h")
       }
     }
     if values.isGiven("rehearsal-interval") {
       let interval = values.duration("rehearsal-interval")
       guard interval == .zero || BackupSettings.intervals.contains(interval) else {
-        throw BadFlag("--rehearsal-interval: must be 0, or between 1m and 8784h")
+        throw InvalidFlagError("--rehearsal-interval: must be 0, or between 1m and 8784h")
       }
       settings.rehearsalInterval = .seconds(interval.components.seconds)
     }
     if values.isGiven("at") { settings.minuteOfDay = try values.givenText("at").map(minuteOfDay) }
     let seconds = settings.interval.components.seconds
     if settings.minuteOfDay != nil, max(seconds, 86_400) % min(seconds, 86_400) != 0 {
-      throw BadFlag("--at requires an --interval that divides 24h or is a multiple of it")
+      throw InvalidFlagError("--at requires an --interval that divides 24h or is a multiple of it")
     }
   }
 
   private func minuteOfDay(_ text: String) throws -> Int {
     guard let parts = text.split(atFirst: ":"), parts.after.utf8.count == 2,
       let hour = UInt8(parts.before), hour < 24, let minute = UInt8(parts.after), minute < 60
-    else { throw BadFlag("--at: expected a time in UTC, such as 03:30") }
+    else { throw InvalidFlagError("--at: expected a time in UTC, such as 03:30") }
     return Int(hour) * 60 + Int(minute)
   }
 
@@ -85,21 +85,21 @@ struct BackupSettingsFlags {
     for (flag, count) in counts where values.isGiven(flag) {
       settings[keyPath: count] = Int(values.integer(flag))
       guard (0...BackupSettings.retentions.upperBound).contains(settings[keyPath: count]) else {
-        throw BadFlag("--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
+        throw InvalidFlagError("--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
       }
     }
     if values.isGiven("s3-prune") { settings.prunesS3 = values.boolean("s3-prune") }
     if values.isGiven("retention") {
       settings.retention = Int(values.integer("retention"))
       guard BackupSettings.retentions.contains(settings.retention) else {
-        throw BadFlag("--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
+        throw InvalidFlagError("--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
       }
     }
   }
 
   private func applyStorage(to settings: inout BackupSettings) throws {
     if values.isGiven("directory") {
-      settings.directory = try values.givenText("directory").flatMap(backupDirectory)
+      settings.directory = try values.givenText("directory").flatMap(parseBackupDirectory)
     }
     if values.isGiven("volumes") { settings.includesVolumes = values.boolean("volumes") }
     if values.isGiven("passphrase-file") {
@@ -108,9 +108,9 @@ struct BackupSettingsFlags {
       }
     }
     if values.givenText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
-      throw BadFlag("--\(flag) requires --s3 s3://BUCKET/PREFIX")
+      throw InvalidFlagError("--\(flag) requires --s3 s3://BUCKET/PREFIX")
     }
-    if values.isGiven("s3") { settings.s3 = try values.givenText("s3").map(destination) }
+    if values.isGiven("s3") { settings.s3 = try values.givenText("s3").map(verifiedS3Destination) }
     let hasInheritedDestination =
       settings.s3 != nil && !values.isGiven("s3")
       || settings.directory != nil && !values.isGiven("directory")
@@ -120,22 +120,22 @@ struct BackupSettingsFlags {
   /// Describes the settings without their secrets.
   static func summary(_ settings: BackupSettings, directory: ClusterDirectory) throws -> String {
     let usesStoreKey = try settings.passphrase == nil && directory.storeKey() != nil
-    func state(_ isOn: Bool) -> String { isOn ? "on" : "off" }
+    func onOffText(_ isOn: Bool) -> String { isOn ? "on" : "off" }
     let s3 = settings.s3.map { "\($0.location) at \($0.access.endpoint) (\($0.access.region))" }
     let time = settings.minuteOfDay.map {
       "\(WallTime(milliseconds: Int64($0) * 60_000).rfc3339.dropFirst(11).prefix(5)) UTC"
     }
     return TextTable.plain.text([
-      ["Schedule:", state(settings.isEnabled)], ["Interval:", settings.interval.goText],
+      ["Schedule:", onOffText(settings.isEnabled)], ["Interval:", settings.interval.goText],
       ["Retention:", "\(settings.retention)"],
       ["Directory:", settings.directory ?? directory.backups],
-      ["Volumes:", state(settings.includesVolumes)],
+      ["Volumes:", onOffText(settings.includesVolumes)],
       [
         "Encryption:",
         usesStoreKey
-          ? "on, with this host's store encryption key" : state(settings.passphrase != nil),
+          ? "on, with this host's store encryption key" : onOffText(settings.passphrase != nil),
       ], ["S3:", s3 ?? "off"],
-      ["S3 pruning:", state(settings.prunesS3)], ["Time of day:", time ?? "any"],
+      ["S3 pruning:", onOffText(settings.prunesS3)], ["Time of day:", time ?? "any"],
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
       [
         "Rehearsal:",
@@ -145,18 +145,18 @@ struct BackupSettingsFlags {
   }
 
   /// Returns nil for the default directory.
-  private func backupDirectory(_ text: String) throws -> String? {
+  private func parseBackupDirectory(_ text: String) throws -> String? {
     guard text.hasPrefix(bytes: "/") else {
-      throw BadFlag("--directory: must be an absolute path")
+      throw InvalidFlagError("--directory: must be an absolute path")
     }
     let path = "/" + text.split(byte: "/").joined(separator: "/")
     let resolved = try resolvedDirectory(path)
     if resolved == directory.backups { return nil }
     guard !(resolved + "/").hasPrefix(bytes: directory.path + "/") else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "--directory: must be outside \(directory.path), because 'keelson reset' deletes its files")
     }
-    try MountTable.requireMounted(path, for: "use the backup directory")
+    try MountChecks.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
       try Files.makeDirectories(path)
     } catch {
@@ -171,11 +171,11 @@ struct BackupSettingsFlags {
   }
 
   /// Lists the prefix, so that wrong settings are rejected before they are saved.
-  private func destination(_ url: String) throws -> BackupSettings.S3Destination {
-    guard let location = try S3Flags.location(url)?.appending("") else {
-      throw BadFlag("--s3: expected a URL such as s3://BUCKET/PREFIX")
+  private func verifiedS3Destination(_ url: String) throws -> BackupSettings.S3Destination {
+    guard let location = try S3Flags.parseLocation(url)?.appending("") else {
+      throw InvalidFlagError("--s3: expected a URL such as s3://BUCKET/PREFIX")
     }
-    let access = try S3Flags.access(values)
+    let access = try S3Flags.accessSettings(values)
     _ = try S3Client(access).list(location)
     if access.sessionToken != nil {
       printError(

@@ -22,11 +22,11 @@ final class BackupTimer {
     self.directory = directory
     self.loop = loop
     self.logger = logger
-    schedule(after: Self.firstDelay)
+    scheduleCheck(after: Self.firstDelay)
   }
 
-  func check() {
-    schedule(after: Self.interval)
+  func spawnScheduledBackup() {
+    scheduleCheck(after: Self.interval)
     do {
       guard try ClusterPlan.read(directory)?.roles.contains(.controlPlane) == true else { return }
       // This path refers to the running program even after its file is replaced.
@@ -42,8 +42,8 @@ final class BackupTimer {
     }
   }
 
-  private func schedule(after delay: Duration) {
+  private func scheduleCheck(after delay: Duration) {
     if let timer { loop.cancel(timer) }
-    timer = loop.schedule(after: delay) { [weak self] in self?.check() }
+    timer = loop.schedule(after: delay) { [weak self] in self?.spawnScheduledBackup() }
   }
 }

@@ -15,22 +15,22 @@ extension Command {
   private static let backupsList = Command(
     "list", aliases: ["ls"], summary: "List the backups on this host and in S3."
   ) {
-    var flags = FlagSet.ofCluster("keelson backups list", operands: "[s3://BUCKET/PREFIX]")
+    var flags = FlagSet.forClusterCommand("keelson backups list", operands: "[s3://BUCKET/PREFIX]")
     S3Flags.declare(in: &flags)
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       runOnEventLoop { loop in
         var list = BackupList()
-        defer { list.show() }
+        defer { list.printTable() }
         guard let operand = values.operands.first else {
-          try await list.addAll(of: ClusterDirectory(clusterPath(values)), loop: loop)
+          try await list.addAllBackups(of: ClusterDirectory(clusterPath(values)), loop: loop)
           return 0
         }
-        guard values.operands.count == 1, let location = try S3Flags.location(operand) else {
-          throw BadFlag("expected no argument, or one URL such as s3://BUCKET/PREFIX")
+        guard values.operands.count == 1, let location = try S3Flags.parseLocation(operand) else {
+          throw InvalidFlagError("expected no argument, or one URL such as s3://BUCKET/PREFIX")
         }
-        try list.add(location, access: S3Flags.access(values))
+        try list.addS3Backups(location, access: S3Flags.accessSettings(values))
         return 0
       }
     }
@@ -39,7 +39,7 @@ extension Command {
   private static let backupsConfig = Command(
     "config", summary: "Show or change the cluster's settings for scheduled backups."
   ) {
-    var flags = FlagSet.ofCluster("keelson backups config")
+    var flags = FlagSet.forClusterCommand("keelson backups config")
     BackupSettingsFlags.declare(in: &flags)
     return flags
   } run: { flags, arguments in
@@ -70,7 +70,7 @@ extension Command {
   private static let backupsRun = Command(
     "run", summary: "Take a backup now, with the settings of scheduled backups."
   ) {
-    .ofCluster("keelson backups run")
+    .forClusterCommand("keelson backups run")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       try plan.requireControlPlane()
@@ -95,7 +95,7 @@ extension Command {
   private static let backupsScheduled = Command(
     "__scheduled", summary: "Take a backup if one is due (started by the cluster supervisor)."
   ) {
-    .ofCluster("keelson backups __scheduled")
+    .forClusterCommand("keelson backups __scheduled")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       let logger = Logger("backup")

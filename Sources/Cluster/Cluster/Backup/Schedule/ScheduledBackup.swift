@@ -25,28 +25,28 @@ struct ScheduledBackup {
   /// for a running one.
   func run(isForced: Bool) async throws -> BackupRecord.Success? {
     // An unfinished restore has not paused the uploads yet.
-    try directory.requireNoRestore()
+    try directory.requireNoInterruptedRestore()
     let lock = try Files.open(lockFile, [.write, .create])
     defer { extendLifetime(lock) }
     if try !lock.tryLock() {
       guard isForced else { return nil }
-      steps?.done("waiting", "a scheduled backup is running")
+      steps?.printStep("waiting", "a scheduled backup is running")
       try lock.lock()
     }
     var schedule = savedSchedule()
     var lastRun = StoredBackupRun(access: access)
     do {
-      let success = try await attempt(&schedule, &lastRun, isForced: isForced)
+      let success = try await attemptBackup(&schedule, &lastRun, isForced: isForced)
       try save(schedule)
       // Another host may reach the nodes that this one could not.
-      await lastRun.finish(hasSucceeded: success?.omittedVolumes?.failure == nil)
+      await lastRun.recordResult(hasSucceeded: success?.omittedVolumes?.failure == nil)
       await publish(schedule.record)
       return success
     } catch {
-      schedule.fail("\(error)", now: Machine.wallTime())
+      schedule.recordFailure("\(error)", now: Machine.wallTime())
       // The disk may be full. The original error is more important than this one.
       try? save(schedule)
-      await lastRun.finish(hasSucceeded: false)
+      await lastRun.recordResult(hasSucceeded: false)
       await publish(schedule.record)
       throw error
     }
@@ -62,7 +62,7 @@ struct ScheduledBackup {
     }
     if stored.settings.isPaused { BackupSettings.warnAboutPause() }
     var schedule = savedSchedule()
-    _ = schedule.decide(stored.settings, revision: stored.revision, now: Machine.wallTime())
+    _ = schedule.decideAction(stored.settings, revision: stored.revision, now: Machine.wallTime())
     try save(schedule)
     await publish(schedule.record)
   }
@@ -79,48 +79,48 @@ struct ScheduledBackup {
       BackupRecord(host: plan.hostName, interval: interval, since: Machine.wallTime()))
   }
 
-  private func attempt(
+  private func attemptBackup(
     _ schedule: inout BackupSchedule, _ lastRun: inout StoredBackupRun, isForced: Bool
   ) async throws -> BackupRecord.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
-    let (settings, now) = (try stored.settings.effective(in: directory), Machine.wallTime())
-    schedule.observeKeys(try keysDigest())
+    let (settings, now) = (try stored.settings.effectiveSettings(in: directory), Machine.wallTime())
+    schedule.recordKeysDigest(try keysDigest())
     let coordinatesWithOtherHosts =
       settings.includesVolumes && !plan.otherServers(with: .controlPlane).isEmpty
-    if coordinatesWithOtherHosts { await lastRun.read() }
-    let scheduledAction = schedule.decide(
+    if coordinatesWithOtherHosts { await lastRun.loadFromStore() }
+    let scheduledAction = schedule.decideAction(
       settings, revision: stored.revision, now: now, after: lastRun.last)
     let action = isForced ? .backUp : scheduledAction
     if action == .wait { return nil }
-    if coordinatesWithOtherHosts, action == .backUp, await !lastRun.begin(at: now), !isForced {
+    if coordinatesWithOtherHosts, action == .backUp, await !lastRun.tryBeginRun(at: now), !isForced {
       return nil
     }
-    schedule.begin(settingsRevision: stored.revision, now: now)
+    schedule.beginAttempt(settingsRevision: stored.revision, now: now)
     try save(schedule)
-    try await settings.requireEncryptionOfStore(access)
+    try await settings.requireEncryptionIfStoreEncrypted(access)
     if let path = settings.directory { try requireSameMount(of: path, &schedule) }
     let archive: BackupArchive
     if case .upload(let pending) = action, Files.exists(pending) {
       let passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
       archive = try BackupArchive(path: pending, passphrase: passphrase, steps: steps)
     } else {
-      archive = try await write(settings, &schedule.localRetention)
-      schedule.awaitUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
+      archive = try await writeBackup(settings, &schedule.localRetention)
+      schedule.recordPendingUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
       try save(schedule)
     }
     let path = archive.name
     let location = try upload(archive, settings, &schedule.s3Retention)
     let success = BackupRecord.Success(
-      time: series.time(of: BackupDirectory.name(of: path)) ?? now, location: location ?? path,
+      time: series.creationTime(of: BackupDirectory.fileName(of: path)) ?? now, location: location ?? path,
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
       omittedData: archive.omittedHostData, isEncrypted: archive.isEncrypted)
-    schedule.succeed(success)
+    schedule.recordSuccess(success)
     if schedule.needsRehearsal(settings, now: now) {
       try save(schedule)
       let source = try BackupSource(
         path: path, name: path, passphrase: settings.passphrase.map(BackupPassphrase.init(secret:)))
       let result = try RehearsalProcess.run(source, printsSteps: false)
-      steps?.done("rehearsal", "\(result.outcome.rawValue): \(result.message)")
+      steps?.printStep("rehearsal", "\(result.outcome.rawValue): \(result.message)")
       schedule.finishRehearsal(result)
     }
     return success
@@ -140,14 +140,14 @@ struct ScheduledBackup {
 
   /// A share that was mounted by hand is not in /etc/fstab, so the host remembers its mount point.
   private func requireSameMount(of path: String, _ schedule: inout BackupSchedule) throws {
-    let mountPoint = try MountTable.mountPoint(of: path)
+    let mountPoint = try MountChecks.mountPoint(of: path)
     guard let missing = schedule.observeMountPoint(mountPoint, of: path) else { return }
     throw CommandError(
       "cannot use the backup directory \(path): \(missing) is no longer mounted",
       advice: "mount it, or choose another directory with 'keelson backups config --directory'")
   }
 
-  private func write(_ settings: BackupSettings, _ retention: inout BackupRetention) async throws
+  private func writeBackup(_ settings: BackupSettings, _ retention: inout BackupRetention) async throws
     -> BackupArchive
   {
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
@@ -157,7 +157,7 @@ struct ScheduledBackup {
     backup.keepsReserve = true
     let archive = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
     let hosts = try hostNames()
-    try target.prune { expired(among: $0, after: archive, settings, hosts, &retention) }
+    try target.prune { expiredBackups(among: $0, after: archive, settings, hosts, &retention) }
     return archive
   }
 
@@ -167,12 +167,12 @@ struct ScheduledBackup {
   ) throws -> String? {
     guard let destination = settings.s3 else { return nil }
     let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
-    let object = prefix.appending(BackupDirectory.name(of: archive.name))
+    let object = prefix.appending(BackupDirectory.fileName(of: archive.name))
     try client.upload(archive.name, to: object, steps: steps)
     guard settings.prunesS3 else { return object.description }
     do {
       let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
-      for name in expired(among: names, after: archive, settings, try hostNames(), &retention) {
+      for name in expiredBackups(among: names, after: archive, settings, try hostNames(), &retention) {
         try client.delete(prefix.appending(name))
       }
     } catch let error as CommandError {
@@ -183,18 +183,18 @@ struct ScheduledBackup {
     return object.description
   }
 
-  private func expired(
+  private func expiredBackups(
     among names: [String], after archive: BackupArchive, _ settings: BackupSettings,
     _ hosts: Set<String>, _ retention: inout BackupRetention
   ) -> [String] {
-    retention.expired(
-      among: names, of: series, newest: BackupDirectory.name(of: archive.name),
+    retention.expiredBackups(
+      among: names, of: series, newest: BackupDirectory.fileName(of: archive.name),
       missingVolumes: archive.volumeIndex?.failures.keys.sorted() ?? [], settings: settings,
       currentHosts: hosts)
   }
 
   private func keysDigest() throws -> String {
-    let authorities = try plan.domains.map { try Files.read(directory.certificate($0.caName)) }
+    let authorities = try plan.domains.map { try Files.read(directory.certificateFile($0.caName)) }
     let keys = Bytes(joining: authorities + [try directory.storeKey() ?? Bytes()])
     return Hex.encode(Digest.hash(keys, .sha256))
   }
@@ -212,7 +212,7 @@ struct ScheduledBackup {
     let (key, value) = (Bytes(BackupRecord.key(of: record.host)), Bytes(record.json.text()))
     do {
       let store = HostStore(try access.client())
-      try await store.closing {
+      try await store.closingAfter {
         guard try await store.client.get(key)?.value != value else { return }
         _ = try await store.client.put(PutRequest(key: key, value: value))
       }

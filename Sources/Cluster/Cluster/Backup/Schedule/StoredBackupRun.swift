@@ -18,37 +18,37 @@ struct StoredBackupRun {
     self.access = access
   }
 
-  mutating func read() async {
+  mutating func loadFromStore() async {
     guard let store = try? HostStore(access.client()),
-      let entry = try? await store.closing({ try await store.client.get(Self.key) })
+      let entry = try? await store.closingAfter({ try await store.client.get(Self.key) })
     else { return }
     (last, revision) = (VolumeBackupRun(try? JSONValue(parsing: entry.value)), entry.modRevision)
   }
 
   /// Returns false if another host has started a backup since `read`.
-  mutating func begin(at now: WallTime) async -> Bool {
+  mutating func tryBeginRun(at now: WallTime) async -> Bool {
     let run = VolumeBackupRun(
       host: access.plan.hostName, started: now, after: last,
       hostCount: access.plan.otherServers(with: .controlPlane).count + 1)
-    guard let response = await replace(with: run.json) else { return true }
+    guard let response = await compareAndSwap(with: run.json) else { return true }
     if response.succeeded { (ownRun, revision) = (run, response.header?.revision ?? 0) }
     return response.succeeded
   }
 
   /// Records the result. After a failure, restores the previous `VolumeBackupRun`, so that another
   /// host retries.
-  func finish(hasSucceeded: Bool) async {
+  func recordResult(hasSucceeded: Bool) async {
     guard var ownRun else { return }
     ownRun.isFinished = true
-    _ = await replace(with: hasSucceeded ? ownRun.json : last?.json ?? [:])
+    _ = await compareAndSwap(with: hasSucceeded ? ownRun.json : last?.json ?? [:])
   }
 
-  private func replace(with value: JSONValue) async -> TxnResponse? {
+  private func compareAndSwap(with value: JSONValue) async -> TxnResponse? {
     let put = PutRequest(key: Self.key, value: Bytes(value.text()))
     let request = TxnRequest(
       compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
       success: [RequestOp(request: .put(put))])
     guard let store = try? HostStore(access.client()) else { return nil }
-    return try? await store.closing { try await store.client.txn(request) }
+    return try? await store.closingAfter { try await store.client.txn(request) }
   }
 }

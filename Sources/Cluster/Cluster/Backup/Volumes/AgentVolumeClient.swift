@@ -22,7 +22,7 @@ struct AgentVolumeClient: VolumeBackupSource {
   private static let copyTimeout = Duration.seconds(3600)
 
   /// The part of a response that has been received.
-  private final class Response {
+  private final class PartialResponse {
     var events = Deque<HTTPStreamEvent>()
   }
 
@@ -35,7 +35,7 @@ struct AgentVolumeClient: VolumeBackupSource {
     let leaf = "agents/kube-apiserver"
     let tls = TLSSettings.client(
       TLSCredentials(
-        certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
+        certificateFile: directory.certificateFile(leaf), privateKeyFile: directory.privateKeyFile(leaf)),
       trustedFile: plan.caBundlePath(.agents, in: directory), protocols: ["http/1.1"])
     loop = try EventLoop()
     client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
@@ -44,30 +44,30 @@ struct AgentVolumeClient: VolumeBackupSource {
 
   /// Throws if the node agent does not respond.
   func checkHealth() throws {
-    let (response, connection) = start("GET", "/healthz")
+    let (response, connection) = startRequest("GET", "/healthz")
     defer { connection.cancel() }
-    _ = try next(of: response, within: Self.responseTimeout)
+    _ = try nextEvent(of: response, within: Self.responseTimeout)
   }
 
   func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
     let deadline = Machine.now() + Self.copyTimeout
     while true {
-      let (response, connection) = start("POST", "/volumes/" + volume)
+      let (response, connection) = startRequest("POST", "/volumes/" + volume)
       defer { connection.cancel() }
       while !loop.run(atMost: .seconds(2), until: { !response.events.isEmpty }) {
         try checkHealth()
       }
-      guard case .head(let status, let fields) = try next(of: response, within: .zero) else {
+      guard case .head(let status, let fields) = try nextEvent(of: response, within: .zero) else {
         preconditionFailure("a response begins with its head")
       }
       if status == .ok, let names = fields["keelson-volumes"] {
-        while case .body(let part) = try next(of: response, within: Self.stallTimeout) {
+        while case .body(let part) = try nextEvent(of: response, within: Self.stallTimeout) {
           try write(part)
         }
         return names.text.split(byte: ",").map(String.init)
       }
       guard status == .tooManyRequests, Machine.now() < deadline else {
-        throw try failure(status, response)
+        throw try readError(status, response)
       }
       _ = loop.run(atMost: .seconds(1)) { false }
     }
@@ -84,25 +84,25 @@ struct AgentVolumeClient: VolumeBackupSource {
     let request = HTTPClient.Request(
       "POST", "/volumes/\(volume)/\(action)\(query.encoded)", body: body)
     client.send(request, to: server, timeout: body.isEmpty ? .seconds(86_400) : Self.copyTimeout) {
-      outcome in result.with { $0 = outcome }
+      outcome in result.withLock { $0 = outcome }
     }
-    while !loop.run(atMost: Self.responseTimeout, until: { result.with { $0 != nil } }) {
+    while !loop.run(atMost: Self.responseTimeout, until: { result.withLock { $0 != nil } }) {
       try checkHealth()
     }
-    switch result.with({ $0 }) ?? .failure(.timedOut) {
+    switch result.withLock({ $0 }) ?? .failure(.timedOut) {
     case .success(let response) where response.status == .ok:
       return try? JSONValue(parsing: response.body)
-    case .success(let response): throw Self.failure(response.status, body: response.body)
-    case .failure(let error): throw Self.failure(error)
+    case .success(let response): throw Self.commandError(response.status, body: response.body)
+    case .failure(let error): throw Self.commandError(error)
     }
   }
 
-  private static func failure(_ error: HTTPClientError) -> CommandError {
+  private static func commandError(_ error: HTTPClientError) -> CommandError {
     CommandError(
       "the request to the node agent failed: \(error)", advice: "check that the node is running")
   }
 
-  private static func failure(_ status: StatusCode, body: Bytes) -> CommandError {
+  private static func commandError(_ status: StatusCode, body: Bytes) -> CommandError {
     if [.methodNotAllowed, .notFound, .contentTooLarge].contains(status) {
       return CommandError(
         "the node agent's version cannot copy volumes",
@@ -112,18 +112,18 @@ struct AgentVolumeClient: VolumeBackupSource {
     return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
   }
 
-  private func failure(_ status: StatusCode, _ response: Response) throws -> CommandError {
+  private func readError(_ status: StatusCode, _ response: PartialResponse) throws -> CommandError {
     var body = ByteBuffer()
     while body.count < 1000,
-      case .body(let part) = try next(of: response, within: Self.responseTimeout)
+      case .body(let part) = try nextEvent(of: response, within: Self.responseTimeout)
     {
       body.write(part)
     }
-    return Self.failure(status, body: body.take())
+    return Self.commandError(status, body: body.take())
   }
 
-  private func start(_ method: Bytes, _ target: String) -> (Response, HTTPConnection) {
-    let response = Response()
+  private func startRequest(_ method: Bytes, _ target: String) -> (PartialResponse, HTTPConnection) {
+    let response = PartialResponse()
     let connection = client.stream(.init(method, target), to: server, headTimeout: Self.copyTimeout)
     {
       response.events.append($0)
@@ -131,10 +131,10 @@ struct AgentVolumeClient: VolumeBackupSource {
     return (response, connection)
   }
 
-  private func next(of response: Response, within timeout: Duration) throws -> HTTPStreamEvent {
+  private func nextEvent(of response: PartialResponse, within timeout: Duration) throws -> HTTPStreamEvent {
     _ = loop.run(atMost: timeout) { !response.events.isEmpty }
     let event = response.events.popFirst() ?? .failed(.timedOut)
     guard case .failed(let error) = event else { return event }
-    throw Self.failure(error)
+    throw Self.commandError(error)
   }
 }

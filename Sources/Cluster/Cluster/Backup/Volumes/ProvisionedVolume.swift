@@ -34,8 +34,8 @@ struct ProvisionedVolume {
   }
 
   /// Keeps the scheduler from starting pods that use the volume.
-  mutating func block(for transfer: String) {
-    require(node: Self.blockPrefix + transfer)
+  mutating func blockScheduling(for transfer: String) {
+    setNodeAffinity(node: Self.blockPrefix + transfer)
   }
 
   func requireBlocked(by id: String) throws {
@@ -44,16 +44,16 @@ struct ProvisionedVolume {
   }
 
   /// Assigns the volume to a node, and ends a block.
-  mutating func assign(to target: String) {
+  mutating func assignNode(to target: String) {
     guard node != target || transfer != nil else { return }
-    json.edit("metadata") {
-      $0.edit("annotations") { $0[VolumeBackup.nodeAnnotation] = .string(target) }
+    json.editMember("metadata") {
+      $0.editMember("annotations") { $0[VolumeBackup.nodeAnnotation] = .string(target) }
     }
-    require(node: target)
+    setNodeAffinity(node: target)
   }
 
   /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
-  func save(_ access: ObjectAccess) async throws -> Bool {
+  func save(_ access: DirectObjectClient) async throws -> Bool {
     if json == object.json { return true }
     let key = object.key.bytes
     let request = TxnRequest(
@@ -62,9 +62,9 @@ struct ProvisionedVolume {
     return try await access.client.txn(request).succeeded
   }
 
-  private mutating func require(node: String) {
+  private mutating func setNodeAffinity(node: String) {
     let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
-    json.edit("spec") {
+    json.editMember("spec") {
       $0["nodeAffinity"] = ["required": ["nodeSelectorTerms": [["matchFields": [name]]]]]
     }
   }

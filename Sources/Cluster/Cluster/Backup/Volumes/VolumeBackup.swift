@@ -30,9 +30,9 @@ struct VolumeBackup {
     try plan.requireControlPlane()
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
-    let access = ObjectAccess(client: store.client)
+    let access = DirectObjectClient(client: store.client)
     var connected: [String: StoredObject] = [:]
-    let objects = try await store.closing {
+    let objects = try await store.closingAfter {
       // A node that is not connected may belong to the original of this restored cluster.
       for node in try await access.list(.node, in: nil).objects {
         if try await store.hasHeartbeat(node.meta.name) { connected[node.meta.name] = node }
@@ -40,11 +40,11 @@ struct VolumeBackup {
       return try await access.list(.persistentVolume, in: nil).objects
     }
     var index = VolumeIndex()
-    let volumes = objects.compactMap { volume($0, failures: &index.failures) }
+    let volumes = objects.compactMap { indexEntry($0, failures: &index.failures) }
     for (name, nodeVolumes) in Dictionary(grouping: volumes, by: \.node).sorted(by: {
       $0.key < $1.key
     }) {
-      try copy(nodeVolumes, from: connected[name], to: writer, &index)
+      try copyVolumes(nodeVolumes, from: connected[name], to: writer, &index)
     }
     for object in objects where object.meta.annotations[OmittedVolumes.annotation] == "true" {
       index.failures[object.meta.name] = nil
@@ -52,12 +52,12 @@ struct VolumeBackup {
     let failed = objects.filter { index.failures[$0.meta.name] != nil }
       .map { Self.claim(of: $0).isEmpty ? $0.meta.name : Self.claim(of: $0) }
     index.omittedClaims = failed.sorted() + objects.compactMap(Self.omittedClaim).sorted()
-    try writer.begin(Self.indexPath)
+    try writer.beginEntry(Self.indexPath)
     try writer.write(Bytes(index.json.text(.indented) + "\n"))
     return index
   }
 
-  private func copy(
+  private func copyVolumes(
     _ volumes: [VolumeIndex.Volume], from node: StoredObject?, to writer: BackupWriter,
     _ index: inout VolumeIndex
   ) throws {
@@ -67,13 +67,13 @@ struct VolumeBackup {
       let part = index.volumes.count + index.failures.count + 1
       var affected = remaining.map(\.name)
       do {
-        let agent = try source(named: first.node, node)
+        let agent = try backupSource(named: first.node, node)
         affected = [first.name]
         affected = try download(first.name, from: agent, to: writer, part: part)
         for var volume in remaining where affected.contains(volume.name) {
           volume.part = part
           index.volumes.append(volume)
-          steps?.done("volume", "copied \(volume.claim) from \(volume.node)")
+          steps?.printStep("volume", "copied \(volume.claim) from \(volume.node)")
         }
       } catch let error as BackupWriter.Failure {
         throw error.cause
@@ -81,15 +81,15 @@ struct VolumeBackup {
         for volume in remaining where affected.contains(volume.name) {
           let message = "cannot copy \(volume.name) on \(volume.node): \(error)"
           index.failures[volume.name] = message
-          steps?.done("volume", "skipped \(volume.claim): \(message)")
+          steps?.printStep("volume", "skipped \(volume.claim): \(message)")
         }
       }
       remaining.removeAll { affected.contains($0.name) }
     }
   }
 
-  private func source(named name: String, _ node: StoredObject?) throws -> any VolumeBackupSource {
-    if isStopped, plan.nodes.contains(name) { return NodeDirectory(directory.node(name)) }
+  private func backupSource(named name: String, _ node: StoredObject?) throws -> any VolumeBackupSource {
+    if isStopped, plan.nodes.contains(name) { return NodeDirectory(directory.nodePath(name)) }
     guard let node else { throw CommandError("the node is not connected to the cluster") }
     let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
     try agent.checkHealth()
@@ -102,8 +102,8 @@ struct VolumeBackup {
   ) throws -> [String] {
     var path: String? = Self.path(ofPart: part)
     let names = try agent.download(volume) { bytes in
-      try BackupWriter.Failure.wrapping {
-        if let path = path.take() { try writer.begin(path) }
+      try BackupWriter.Failure.wrappingErrors {
+        if let path = path.take() { try writer.beginEntry(path) }
         try writer.write(bytes)
       }
     }
@@ -128,7 +128,7 @@ struct VolumeBackup {
   }
 
   /// Returns nil for a PersistentVolume that is not copied.
-  private func volume(_ object: StoredObject, failures: inout [String: String]) -> VolumeIndex
+  private func indexEntry(_ object: StoredObject, failures: inout [String: String]) -> VolumeIndex
     .Volume?
   {
     let (spec, meta) = (object.json["spec"], object.meta)

@@ -19,15 +19,15 @@ struct VolumeRelocation {
   /// The `ClaimTransfer` that has blocked the volume, and that must still own it.
   var transfer: String?
 
-  func run(_ access: ObjectAccess) async throws {
+  func run(_ access: DirectObjectClient) async throws {
     while let object = try await access.object(ObjectKey(.persistentVolume, name: volume)) {
-      guard try await update(object, access) else { continue }
+      guard try await tryUpdateVolume(object, access) else { continue }
       let claim = object.json["spec"]?["claimRef"]
       guard let namespace = claim?["namespace"]?.string, let name = claim?["name"]?.string else {
         return
       }
       for pod in try await access.list(.pod, in: namespace).objects {
-        if try await usesOldLocation(pod, name, access) { try await delete(pod, access) }
+        if try await usesOldLocation(pod, name, access) { try await deletePod(pod, access) }
       }
       return
     }
@@ -37,36 +37,36 @@ struct VolumeRelocation {
   }
 
   /// Returns false after a conflict.
-  private func update(_ object: StoredObject, _ access: ObjectAccess) async throws -> Bool {
+  private func tryUpdateVolume(_ object: StoredObject, _ access: DirectObjectClient) async throws -> Bool {
     var volume = ProvisionedVolume(object)
     if let transfer { try volume.requireBlocked(by: transfer) }
-    volume.assign(to: node)
-    volume.json.edit("metadata") {
-      $0.edit("annotations") { annotations in
+    volume.assignNode(to: node)
+    volume.json.editMember("metadata") {
+      $0.editMember("annotations") { annotations in
         annotations[VolumeBackup.unlimitedAnnotation] = data.unlimitedReason.map(JSONValue.string)
       }
     }
-    volume.json.edit("spec") { $0["local"] = ["path": .string(data.path)] }
+    volume.json.editMember("spec") { $0["local"] = ["path": .string(data.path)] }
     return try await volume.save(access)
   }
 
   /// Whether the pod uses the claim on another node, or at another path. The path that a node has
   /// received for a pod never changes.
-  private func usesOldLocation(_ pod: StoredObject, _ claim: String, _ access: ObjectAccess)
+  private func usesOldLocation(_ pod: StoredObject, _ claim: String, _ access: DirectObjectClient)
     async throws -> Bool
   {
     guard let assigned = pod.json["spec"]?["nodeName"]?.string, !assigned.isEmpty,
       pod.pod?.isTerminal != true, pod.pod?.claims.contains(claim) == true
     else { return false }
     guard assigned == node else { return true }
-    let key = Bytes(joining: [NodeKeys(node: node).desiredPods, Bytes(pod.meta.uid)])
+    let key = Bytes(joining: [NodeStoreKeys(node: node).desiredPods, Bytes(pod.meta.uid)])
     let desired = try await access.client.get(key).flatMap { try? JSONValue(parsing: $0.value) }
     let path = desired?["claims"]?[claim]?["spec"]?["local"]?["path"]?.string
     return path != nil && path != data.path
   }
 
   /// Deletes the pod without waiting for its node, unless nothing would replace it.
-  private func delete(_ pod: StoredObject, _ access: ObjectAccess) async throws {
+  private func deletePod(_ pod: StoredObject, _ access: DirectObjectClient) async throws {
     let name = "\(pod.meta.namespace)/\(pod.meta.name)"
     guard pod.meta.controller != nil else {
       return printError(
@@ -74,6 +74,6 @@ struct VolumeRelocation {
           + "delete it with 'kubectl delete --force', and create it again")
     }
     try await access.delete(pod: pod, graceSeconds: 0)
-    steps.done("pod", "deleted \(name), so that its controller replaces it on \(node)")
+    steps.printStep("pod", "deleted \(name), so that its controller replaces it on \(node)")
   }
 }

@@ -69,26 +69,26 @@ struct VolumeRestore {
     try lock.lock()
     defer { extendLifetime(lock) }
     let placements = try await planPlacements(index)
-    let missing = try placements.filter { try node($0.node).existingVolume($0.volume.name) == nil }
+    let missing = try placements.filter { try nodeDirectory($0.node).existingVolume($0.volume.name) == nil }
     try Mounts.removeTree(staging)
     // The next run removes the files if this fails.
     defer { try? Mounts.removeTree(staging) }
-    try extract(Set(missing.map(\.volume.part)), from: archive)
+    try extractParts(Set(missing.map(\.volume.part)), from: archive)
     for (volume, name) in placements {
       let data = try restore(volume, on: name)
       let relocation = VolumeRelocation(volume: volume.name, node: name, data: data, steps: steps)
       let store = HostStore(try access.client())
-      try await store.closing { try await relocation.run(ObjectAccess(client: store.client)) }
+      try await store.closingAfter { try await relocation.run(DirectObjectClient(client: store.client)) }
     }
   }
 
-  private func node(_ name: String) -> NodeDirectory { NodeDirectory(directory.node(name)) }
+  private func nodeDirectory(_ name: String) -> NodeDirectory { NodeDirectory(directory.nodePath(name)) }
 
   /// Omits the volumes whose node is running on another host, because its data is newer.
   private func planPlacements(_ index: VolumeIndex) async throws -> [Placement] {
     let store = HostStore(try access.client())
-    let objects = ObjectAccess(client: store.client)
-    let (volumes, nodes) = try await store.closing {
+    let objects = DirectObjectClient(client: store.client)
+    let (volumes, nodes) = try await store.closingAfter {
       (try await objects.list(.persistentVolume, in: nil), try await objects.list(.node, in: nil))
     }
     let owners = Dictionary(
@@ -104,7 +104,7 @@ struct VolumeRestore {
         isRunning[owner] = (try? agent?.checkHealth()) != nil
       }
       if isRunning[owner] == true {
-        steps.done("volume", "skipped \(volume.claim), because its node \(owner) is running")
+        steps.printStep("volume", "skipped \(volume.claim), because its node \(owner) is running")
         return nil
       }
       guard let localNode = plan.nodes.first else { throw Self.noNode }
@@ -112,18 +112,18 @@ struct VolumeRestore {
     }
   }
 
-  private func extract(_ parts: Set<Int>, from archive: BackupArchive) throws {
+  private func extractParts(_ parts: Set<Int>, from archive: BackupArchive) throws {
     if parts.isEmpty { return }
     let selectedPaths = Set(parts.map(VolumeBackup.path(ofPart:)))
     try Files.makeDirectories("\(staging)/\(BackupFormat.volumesPrefix.dropLast())")
     var file: FileDescriptor?
-    try archive.read(prefix: BackupFormat.volumesPrefix) { event in
+    try archive.readEntries(prefix: BackupFormat.volumesPrefix) { event in
       switch event {
       case .begin(let path) where selectedPaths.contains(path):
         file = try Files.open("\(staging)/\(path)", [.write, .create, .exclusive])
       case .contents(let bytes):
         guard file != nil else { return }
-        try BackupReserve.check(writing: bytes.count, to: staging)
+        try BackupDiskReserve.requireFreeSpace(writing: bytes.count, to: staging)
         try file?.write(bytes)
       case .begin, .end: file = nil
       }
@@ -133,15 +133,15 @@ struct VolumeRestore {
   private func restore(
     _ volume: VolumeIndex.Volume, on name: String
   ) throws -> NodeDirectory.RestoredVolume {
-    if let existing = try node(name).existingVolume(volume.name) {
-      steps.done("volume", "kept the existing data of \(volume.claim) in \(existing.path)")
+    if let existing = try nodeDirectory(name).existingVolume(volume.name) {
+      steps.printStep("volume", "kept the existing data of \(volume.claim) in \(existing.path)")
       return existing
     }
     let file = "\(staging)/\(VolumeBackup.path(ofPart: volume.part))"
     let data: NodeDirectory.RestoredVolume
     do {
-      try BackupReserve.check(writing: Int(clamping: Files.status(file).size), to: staging)
-      data = try node(name).restoreVolume(
+      try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: Files.status(file).size), to: staging)
+      data = try nodeDirectory(name).restoreVolume(
         volume.name, bytes: volume.capacityBytes, unlimitedReason: volume.unlimitedReason,
         from: file
       )
@@ -151,7 +151,7 @@ struct VolumeRestore {
           + ((error as? HostFailure)?.message ?? "\(error)"),
         advice: "fix the error, then run 'keelson restore --volumes-only' with the same backup")
     }
-    steps.done("volume", "restored \(volume.claim) on \(name)")
+    steps.printStep("volume", "restored \(volume.claim) on \(name)")
     if let reason = data.unlimitedReason, volume.unlimitedReason == nil {
       printError(
         "Warning: the size of the volume of \(volume.claim) is no longer enforced: \(reason)")

@@ -29,12 +29,12 @@ struct ClusterConversionRunner {
   /// Returns the plan of the running multi-host cluster.
   func run(_ values: FlagValues, holding lock: consuming FileDescriptor) async throws -> ClusterPlan
   {
-    var host = try HostPreflight.host(
+    var host = try HostPreflight.makeHost(
       values, towards: try values.address("api-address"), defaultName: old.nodes.first)
     host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
     let steps: [ClusterConversion.Step]
     do {
-      steps = try ClusterConversion.steps(try await observe(host, values))
+      steps = try ClusterConversion.steps(try await observeHost(host, values))
     } catch let failure as ClusterConversion.Failure {
       throw CommandError("cannot convert the cluster: \(failure.message)", advice: failure.advice)
     }
@@ -46,30 +46,30 @@ struct ClusterConversionRunner {
     for step in steps {
       switch step {
       case .stopAllButStore: try stop.stopAllButStore()
-      case .copyStore: try await copyStore(to: plan, stop)
+      case .copyStore: try await copyStoreData(to: plan, stop)
       case .createSharedCAs: try plan.createSharedCAs(in: directory)
       case .savePlan: try save(plan)
       case .start: _ = try await start.run(holding: try lock.duplicate())
       case .deleteNodes(let names): try await deleteNodes(names, in: plan)
       case .deleteOldMembers:
-        for member in old.members { try Files.removeTree(directory.data(of: member.name)) }
+        for member in old.members { try Files.removeTree(directory.dataPath(of: member.name)) }
       }
     }
-    HostChangeRunner(start: start).reportAddOns(of: plan)
+    HostChangeRunner(start: start).printAddOnAdvice(of: plan)
     return try ClusterPlan.existing(in: directory)
   }
 
-  private func observe(_ host: Host, _ values: FlagValues) async throws
-    -> ClusterConversion.Observed
+  private func observeHost(_ host: Host, _ values: FlagValues) async throws
+    -> ClusterConversion.ObservedState
   {
-    var observed = ClusterConversion.Observed(host: host, nodes: old.nodes)
+    var observed = ClusterConversion.ObservedState(host: host, nodes: old.nodes)
     observed.fixedFlags = Self.fixedFlags.filter(values.isGiven)
     observed.isRunning = try ClusterProcesses(directory: directory).isSupervised()
     guard observed.isRunning else { return observed }
     let store = try store(of: old)
-    try await store.closing {
+    try await store.closingAfter {
       for node in old.nodes.dropFirst() {
-        observed.pods[node] = try await store.pods(onNode: node)
+        observed.pods[node] = try await store.evictablePods(onNode: node)
         observed.claims[node] = try await store.claims(onNode: node)
       }
     }
@@ -80,11 +80,11 @@ struct ClusterConversionRunner {
     HostStore(try StoreAccess(plan: plan, directory: directory, loop: start.loop).client(endpoints))
   }
 
-  private func copyStore(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
-    let keyFile = directory.key("store-encryption")
+  private func copyStoreData(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
+    let keyFile = directory.privateKeyFile("store-encryption")
     let isEncrypted = Files.exists(keyFile)
     let store = try store(of: old, [old.endpoints[0]])
-    let snapshot = try await store.closing {
+    let snapshot = try await store.closingAfter {
       try await currentSnapshot(of: store, inMemory: isEncrypted)
     }
     try stop.stopStore()
@@ -92,14 +92,14 @@ struct ClusterConversionRunner {
     let url = member.peerURL(at: try plan.requireMembership().host.address)
     let flags =
       [
-        "--data-dir", directory.data(of: member.name), "--name", member.name,
+        "--data-dir", directory.dataPath(of: member.name), "--name", member.name,
         "--initial-advertise-peer-urls", url, "--initial-cluster", "\(member.name)=\(url)",
         "--initial-cluster-token", plan.token,
       ] + (isEncrypted ? ["--encryption-key-file", keyFile] : [])
     // An interrupted conversion may have left an older copy.
-    try Files.removeTree(directory.data(of: member.name))
+    try Files.removeTree(directory.dataPath(of: member.name))
     let outcome = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
-    start.steps.done("member \(member.name)", "\(outcome.keys) keys copied")
+    start.steps.printStep("member \(member.name)", "\(outcome.keys) keys copied")
   }
 
   /// Returns a snapshot after which nothing was written. Leases may still expire at first.
@@ -124,15 +124,15 @@ struct ClusterConversionRunner {
       if inMemory { contents.write(chunk) } else { try file.write(chunk) }
     }
     let source =
-      inMemory ? try Files.seal(contents.take(), named: "snapshot") : try file.duplicate()
+      inMemory ? try Files.makeSealedExecutable(contents.take(), named: "snapshot") : try file.duplicate()
     let snapshot = try BackupFile(source.procPath)
     try source.close()
     return snapshot
   }
 
   private func save(_ plan: ClusterPlan) throws {
-    for row in try ClusterCommands(old, directory: directory).table.rows where row.isPod {
-      try Files.removeTree("\(directory.node(old.nodes[0]))/manifests/\(row.name).yaml")
+    for row in try ClusterCommandLines(old, directory: directory).table.rows where row.isPod {
+      try Files.removeTree("\(directory.nodePath(old.nodes[0]))/manifests/\(row.name).yaml")
     }
     try Files.replace(directory.clusterFile, with: plan.encoded)
   }
@@ -140,10 +140,10 @@ struct ClusterConversionRunner {
   /// Deletes the Nodes. Their directories are kept, because they may contain released volumes.
   private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
     let store = try store(of: plan)
-    try await store.closing {
+    try await store.closingAfter {
       for name in names {
         try await store.commit([.deleteNode(name: name)])
-        start.steps.done("node \(name)", "removed")
+        start.steps.printStep("node \(name)", "removed")
       }
     }
   }

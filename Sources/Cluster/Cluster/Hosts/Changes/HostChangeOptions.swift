@@ -29,7 +29,7 @@ struct HostChangeOptions {
 
   init() {}
 
-  init(_ values: FlagValues) throws(BadFlag) {
+  init(_ values: FlagValues) throws(InvalidFlagError) {
     // An environment variable that was meant for `init` or `join` must not change the host.
     func isOnCommandLine(_ name: String) -> Bool { values.source(of: name) == .commandLine }
     if isOnCommandLine("address") { address = try values.address("address") }
@@ -39,10 +39,10 @@ struct HostChangeOptions {
     }
     if isOnCommandLine("roles") { roles = try values.roles() }
     guard isOnCommandLine("token") else { return }
-    guard roles != nil else { throw BadFlag("--token requires --roles") }
+    guard roles != nil else { throw InvalidFlagError("--token requires --roles") }
     token = JoinToken(values.text("token") == "-" ? readLine() ?? "" : values.text("token"))
     guard token != nil else {
-      throw BadFlag("--token: expected a join token in the format ID.SECRET.PIN")
+      throw InvalidFlagError("--token: expected a join token in the format ID.SECRET.PIN")
     }
   }
 }

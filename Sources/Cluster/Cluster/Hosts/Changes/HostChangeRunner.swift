@@ -32,15 +32,15 @@ struct HostChangeRunner {
     request.forcesNewCluster = start.forcesNewCluster
     request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true
     do {
-      let steps = try HostChange.steps(for: request, try observe(plan, membership))
+      let steps = try HostChange.steps(for: request, try observeHost(plan, membership))
       try await perform(steps, on: plan)
     } catch let error as HostChangeError {
       throw CommandError(error)
     }
   }
 
-  private func observe(_ plan: ClusterPlan, _ membership: HostMembership) throws
-    -> HostChange.Observed
+  private func observeHost(_ plan: ClusterPlan, _ membership: HostMembership) throws
+    -> HostChange.ObservedState
   {
     var kernel = try NetlinkSocket(.route)
     let preferredAddress =
@@ -49,18 +49,18 @@ struct HostChangeRunner {
     let all = try kernel.addresses(.v4).compactMap(\.address.ipv4).filter {
       !$0.isLoopback && $0.bits >> 16 != 0xA9FE || $0 == membership.host.address
     }
-    var observed = HostChange.Observed(
+    var observed = HostChange.ObservedState(
       host: membership.host,
       hosts: try HostHistory(in: directory)
         .includingMissing(membership.servers),
       addresses: all.filter { $0 == preferredAddress } + all.filter { $0 != preferredAddress })
     observed.reserved = plan.reservedAddresses
     observed.hasMemberData = plan.members.contains {
-      MemberData(path: directory.data(of: $0.name)).exists
+      MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
     }
-    observed.addOns = AddOnHost.enabled(plan, in: directory).map(\.host.addOn.name)
+    observed.addOns = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn.name)
     for role in [HostRoles.store, .controlPlane]
-    where Files.exists(Self.lastFile(of: role, membership.host, in: directory)) {
+    where Files.exists(Self.lastDeletedFile(of: role, membership.host, in: directory)) {
       observed.rolesWithFiles.insert(role)
     }
     return observed
@@ -69,28 +69,28 @@ struct HostChangeRunner {
   private func perform(_ steps: [HostChange.Step], on plan: ClusterPlan) async throws {
     var record: Host?
     for case .save(let host) in steps {
-      try await preflight(try changed(plan, to: host), from: plan)
+      try await preflight(try updatedPlan(plan, to: host), from: plan)
     }
     for step in steps {
       switch step {
-      case .requestUpdate(let host): record = try await requestUpdate(to: host, plan)
-      case .update(let host): record = try await update(to: host, plan)
+      case .requestUpdate(let host): record = try await requestHostUpdate(to: host, plan)
+      case .update(let host): record = try await updateHostRecord(to: host, plan)
       case .stopComponents(let host):
-        try await stopComponents(of: plan, for: try changed(plan, to: host))
+        try await stopComponents(of: plan, for: try updatedPlan(plan, to: host))
       case .stopNode:
         try ClusterStop(plan: plan, directory: directory, steps: start.steps).stopNode()
       case .save(var host):
         host.generation = max(host.generation, record?.generation ?? 0)
-        try Files.replace(directory.clusterFile, with: try changed(plan, to: host).encoded)
-        try report(host, after: plan, isRegistered: record != nil)
+        try Files.replace(directory.clusterFile, with: try updatedPlan(plan, to: host).encoded)
+        try printHostChange(host, after: plan, isRegistered: record != nil)
       case .deleteFiles(let roles): try deleteFiles(of: roles)
       }
     }
   }
 
-  private func changed(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
+  private func updatedPlan(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
     var membership = try HostPreflight.membership(of: host, in: plan)
-    membership.update(api: plan.membership?.api)
+    membership.updateAPISettings(api: plan.membership?.api)
     if let address = start.change.apiAddress { membership.apiAddress = address }
     membership.servers = plan.membership?.servers ?? HostList()
     var changed = plan
@@ -111,21 +111,21 @@ struct HostChangeRunner {
     // Another control plane host may have the new address already.
     let probe = APIAddressProbe(plan: new, directory: directory, loop: loop)
     guard await probe.status(of: "/livez", at: address, timeout: .seconds(2)) == nil,
-      try !AddressConflictDetector.used(among: [address], onLinkOf: membership.host.address).isEmpty
+      try !AddressConflictDetector.addressesInUse(among: [address], onLinkOf: membership.host.address).isEmpty
     else { return }
     throw CommandError(
       "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
-  private func report(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
-    start.steps.done("host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
+  private func printHostChange(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
+    start.steps.printStep("host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
     if let address = start.change.apiAddress, address != old.membership?.apiAddress {
-      start.steps.done("API virtual IP", address.map { "\($0)" } ?? "none")
+      start.steps.printStep("API virtual IP", address.map { "\($0)" } ?? "none")
     }
     if !isRegistered, start.server == nil {
-      start.steps.done("", "on every other host, run: keelson up --server \(host.address)")
+      start.steps.printStep("", "on every other host, run: keelson up --server \(host.address)")
     }
-    if host.address != old.membership?.host.address { reportAddOns(of: old) }
+    if host.address != old.membership?.host.address { printAddOnAdvice(of: old) }
     let members = old.otherServers(with: .store).count + (host.roles.contains(.store) ? 1 : 0)
     if host.roles.contains(.store) != old.roles.contains(.store), members.isMultiple(of: 2) {
       printError(
@@ -135,8 +135,8 @@ struct HostChangeRunner {
   }
 
   /// The objects of an add-on may contain the host's address.
-  func reportAddOns(of plan: ClusterPlan) {
-    for (host, _) in AddOnHost.enabled(plan, in: directory) {
+  func printAddOnAdvice(of plan: ClusterPlan) {
+    for (host, _) in AddOnHostFiles.enabledAddOns(plan, in: directory) {
       printError(
         "Warning: to update the add-on \(host.addOn.name) with this host's address, run "
           + "'keelson addon enable \(host.addOn.name)'")
@@ -145,11 +145,11 @@ struct HostChangeRunner {
 
   // MARK: - The cluster's record
 
-  private func requestUpdate(to host: Host, _ plan: ClusterPlan) async throws -> Host {
+  private func requestHostUpdate(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     let response: JSONValue
     do {
       response = try await BootstrapClient(directory: directory, loop: loop)
-        .change(to: host, token: start.change.token, plan)
+        .requestHostChange(to: host, token: start.change.token, plan)
     } catch let error as CommandError
       where error.cause == .connectionFailed && start.change.roles == nil
     {
@@ -167,13 +167,13 @@ struct HostChangeRunner {
     return record
   }
 
-  private func update(to host: Host, _ plan: ClusterPlan) async throws -> Host {
+  private func updateHostRecord(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     // This host's own member exits when it is removed.
     let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
-    return try await store.closing {
-      try await store.change(to: host, in: plan, historyIn: directory, loop: loop)
+    return try await store.closingAfter {
+      try await store.changeHost(to: host, in: plan, historyIn: directory, loop: loop)
     }
   }
 
@@ -181,12 +181,12 @@ struct HostChangeRunner {
   func updateNode(of plan: ClusterPlan) async throws {
     guard let host = plan.membership?.host, host.generation > 0, host.roles.isServer else { return }
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    try await store.closing {
+    try await store.closingAfter {
       if !host.roles.contains(.node) {
         try await store.commit([.deleteNode(name: host.name)])
       } else if host.roles.contains(.controlPlane), start.change.roles != nil {
         try await ControlPlaneLabel(loop: loop)
-          .add(toNode: host.name, ObjectAccess(client: store.client))
+          .add(toNode: host.name, DirectObjectClient(client: store.client))
       }
     }
   }
@@ -196,12 +196,12 @@ struct HostChangeRunner {
   /// The supervisor keeps running, because systemd would stop all pods if it exited.
   private func stopComponents(of old: ClusterPlan, for new: ClusterPlan) async throws {
     let (files, processes) = (
-      ClusterFiles(directory: directory), try ClusterProcesses(directory: directory)
+      DerivedClusterFiles(directory: directory), try ClusterProcesses(directory: directory)
     )
     let lock = try await ProcessReplacement(plan: old, directory: directory, loop: loop)
       .acquireLock()
-    let currentTable = try ClusterCommands(old, directory: directory).table
-    var retainedTable = try ClusterCommands(new, directory: directory).table
+    let currentTable = try ClusterCommandLines(old, directory: directory).table
+    var retainedTable = try ClusterCommandLines(new, directory: directory).table
     // The host agent reads the address and the roles only when it starts.
     retainedTable.rows = try retainedTable.rows.filter { row in
       try row.isPod && currentTable[row.name] != nil
@@ -213,7 +213,7 @@ struct HostChangeRunner {
     if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
     let stopped = currentTable.rows.filter { retainedTable[$0.name] == nil }
     for row in stopped where row.isPod {
-      try Files.removeTree("\(directory.node(old.nodes[0]))/manifests/\(row.name).yaml")
+      try Files.removeTree("\(directory.nodePath(old.nodes[0]))/manifests/\(row.name).yaml")
     }
     while case let running = try stopped.filter({ !$0.isPod })
       .compactMap({ try processes.process($0.name) }), !running.isEmpty
@@ -236,20 +236,20 @@ struct HostChangeRunner {
     var paths = LeafCertificateSpec.all(of: former, in: directory).map(\.name).filter {
       !needed.contains($0)
     }
-    .flatMap { [directory.key($0), directory.certificate($0)] }
+    .flatMap { [directory.privateKeyFile($0), directory.certificateFile($0)] }
     if roles.contains(.controlPlane) {
-      paths += SharedCAs.keyNames.map(directory.key)
-      paths += [directory.kubeconfig, Self.lastFile(of: .controlPlane, host, in: directory)]
+      paths += SharedCAs.keyNames.map(directory.privateKeyFile)
+      paths += [directory.kubeconfig, Self.lastDeletedFile(of: .controlPlane, host, in: directory)]
     }
-    if roles.contains(.store) { paths.append(Self.lastFile(of: .store, host, in: directory)) }
+    if roles.contains(.store) { paths.append(Self.lastDeletedFile(of: .store, host, in: directory)) }
     try directory.withFilesLocked { for path in paths { try Files.removeTree(path) } }
-    start.steps.done("files", "deleted the keys and data of the roles \(roles)")
+    start.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
   }
 
   /// Returns the file of a role that is deleted last, so that the next start finishes the deletion.
-  private static func lastFile(of role: HostRoles, _ host: Host, in directory: ClusterDirectory)
+  private static func lastDeletedFile(of role: HostRoles, _ host: Host, in directory: ClusterDirectory)
     -> String
   {
-    role == .store ? directory.data(of: ClusterPlan.Member(of: host).name) : directory.clusterKey
+    role == .store ? directory.dataPath(of: ClusterPlan.Member(of: host).name) : directory.clusterKey
   }
 }

@@ -11,39 +11,39 @@ import StoreClient
 extension HostStore {
   /// Changes a host's store member and record to the address and roles of `desired`, and returns
   /// the record. The caller must have authorized the change. Safe to repeat after an interruption.
-  func change(
+  func changeHost(
     to desired: Host, in plan: ClusterPlan, historyIn directory: ClusterDirectory, loop: EventLoop
   ) async throws -> Host {
-    func decide(_ records: ClusterRecords) throws -> Host {
+    func changedRecord(_ records: ClusterRecords) throws -> Host {
       try records.allHosts(historyIn: directory)
-        .record(changedTo: desired, reserved: plan.reservedAddresses)
+        .hostRecord(changedTo: desired, reserved: plan.reservedAddresses)
     }
     let records = try await records()
-    _ = try decide(records)
+    _ = try changedRecord(records)
     guard let current = records.hostList[desired.name] else {
       throw HostChangeError.notRegistered(desired.name)
     }
     let dropped = current.roles.subtracting(desired.roles)
     // A newer generation means that the host has made the change before a restore.
     if dropped.contains(.node), desired.generation <= current.generation {
-      try await checkUnused(node: desired.name)
+      try await requireUnused(node: desired.name)
     }
     if desired.roles.subtracting(current.roles).contains(.store),
       desired.generation <= current.generation
     {
-      try await requireAllMembers(StoreAccess(plan: plan, directory: directory, loop: loop))
+      try await requireAllMembersUp(StoreAccess(plan: plan, directory: directory, loop: loop))
     }
     if current.roles.contains(.store) { try await changeMember(of: current, to: desired) }
     if dropped.contains(.controlPlane) {
       try await ControlPlaneLabel(loop: loop)
-        .remove(fromNode: desired.name, ObjectAccess(client: client))
+        .remove(fromNode: desired.name, DirectObjectClient(client: client))
     }
-    return try await update(decide)
+    return try await updateHost(changedRecord)
   }
 
   /// Updates or removes the host's member. The store rejects a change that would lose quorum.
   private func changeMember(of current: Host, to desired: Host) async throws {
-    guard let member = try await members(for: current).entry else { return }
+    guard let member = try await memberPlan(for: current).entry else { return }
     let url = ClusterPlan.Member(of: desired).peerURL(at: desired.address)
     do throws(StoreError) {
       if !desired.roles.contains(.store) {
@@ -59,24 +59,24 @@ extension HostStore {
   }
 
   /// Throws if a member is down, because the store cannot add a member then.
-  private func requireAllMembers(_ access: StoreAccess) async throws {
+  private func requireAllMembersUp(_ access: StoreAccess) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))
-      guard (try? await store.closing { try await store.client.status() }) == nil else { continue }
+      guard (try? await store.closingAfter { try await store.client.status() }) == nil else { continue }
       throw HostChangeError.memberDown(member.name)
     }
   }
 
-  private func checkUnused(node: String) async throws {
+  private func requireUnused(node: String) async throws {
     let claims = try await claims(onNode: node)
     guard claims.isEmpty else { throw HostChangeError.volumesInUse(claims) }
-    let pods = try await pods(onNode: node)
+    let pods = try await evictablePods(onNode: node)
     guard pods.isEmpty else { throw HostChangeError.podsRunning(node: node, pods) }
   }
 
   /// Lists the PVCs whose volumes have a node affinity that names the node.
   func claims(onNode node: String) async throws -> [String] {
-    try await ObjectAccess(client: client).list(.persistentVolume, in: nil).objects.compactMap {
+    try await DirectObjectClient(client: client).list(.persistentVolume, in: nil).objects.compactMap {
       let volume = $0.json
       guard let claim = volume["spec"]?["claimRef"], volume["status"]?["phase"] == "Bound",
         volume["spec"]?["nodeAffinity"]?.text().contains(bytes: "\"\(node)\"") == true
@@ -86,8 +86,8 @@ extension HostStore {
   }
 
   /// Lists the pods that `kubectl drain --ignore-daemonsets` would evict.
-  func pods(onNode node: String) async throws -> [String] {
-    try await ObjectAccess(client: client).list(.pod, in: nil).objects.filter {
+  func evictablePods(onNode node: String) async throws -> [String] {
+    try await DirectObjectClient(client: client).list(.pod, in: nil).objects.filter {
       $0.pod?.node == node && $0.pod?.isTerminal == false && $0.meta.controller?.kind != "DaemonSet"
         && $0.meta.annotations["kubernetes.io/config.mirror"] == nil
     }.map { "\($0.meta.namespace)/\($0.meta.name)" }

@@ -28,10 +28,10 @@ final class AddressConflictDetector: EventSource {
 
   /// Returns the addresses that other hosts have. Blocks for two seconds, which outlasts a move of
   /// an address between two hosts.
-  static func used(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address) throws
+  static func addressesInUse(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address) throws
     -> Set<IPv4Address>
   {
-    guard !addresses.isEmpty, case let link = try NetworkLink.with(hostAddress),
+    guard !addresses.isEmpty, case let link = try NetworkLink.findByAddress(hostAddress),
       link.hardwareAddress.count == 6
     else { return [] }
     let loop = try EventLoop()
@@ -63,7 +63,7 @@ final class AddressConflictDetector: EventSource {
 
   func close() { loop.deregister(socket.rawValue) }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     for _ in 0..<Self.framesPerIteration {
       // Either no frame is waiting, or the link is down.
       guard let frame = try? socket.receive().array else { return }
@@ -77,11 +77,11 @@ final class AddressConflictDetector: EventSource {
 }
 
 extension NetworkLink {
-  static func with(_ address: IPv4Address) throws(Errno) -> NetworkLink {
+  static func findByAddress(_ address: IPv4Address) throws(Errno) -> NetworkLink {
     var kernel = try NetlinkSocket(.route)
     guard let entry = try kernel.addresses(.v4).first(where: { $0.address == .v4(address) }) else {
       throw .addressUnavailable
     }
-    return try kernel.reply(to: NetworkLink.find(index: entry.linkIndex), NetworkLink.init)
+    return try kernel.reply(to: NetworkLink.getRequest(index: entry.linkIndex), NetworkLink.init)
   }
 }

@@ -24,11 +24,11 @@ actor HostAgent: LoopActor {
   private var certificateIdlePeriod: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
-  private var rotationHosts = RotationPlan.Hosts()
+  private var rotationHosts = RotationPlan.ReportingHosts()
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
   private var lastErrors: [Job: String] = [:]
-  private var standby = StandbyDecision()
+  private var standby = StandbyDecider()
   /// The jobs that were triggered since their last run started.
   private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
@@ -74,18 +74,18 @@ actor HostAgent: LoopActor {
 
   func run() async {
     await withDiscardingTaskGroup { group in
-      for job in Job.allCases { group.addTask { await self.runJob(job) } }
+      for job in Job.allCases { group.addTask { await self.runJobRepeatedly(job) } }
     }
   }
 
   /// Runs a job repeatedly. A persistent failure is logged once.
-  private func runJob(_ job: Job) async {
+  private func runJobRepeatedly(_ job: Job) async {
     var failingSince: Instant?
     while true {
       let isTriggered = triggeredJobs.remove(job) != nil || lastErrors[job] != nil
       var delay: Duration?
       do {
-        delay = try await perform(job, isTriggered: isTriggered)
+        delay = try await runJobOnce(job, isTriggered: isTriggered)
         (lastErrors[job], failingSince) = (nil, nil)
         ProcessProblems.set([], of: job.rawValue)
       } catch {
@@ -96,9 +96,9 @@ actor HostAgent: LoopActor {
         let since = failingSince ?? loop.now
         if job.isReported, loop.now - since >= Self.failureDurationMin {
           let advice = (error as? CommandError)?.advice ?? ""
-          let problem = Problem(
+          let problem = OperationalProblem(
             .other, "cannot \(job.rawValue): \(reason)",
-            fix: advice.isEmpty ? "see \(directory.log(of: HostMembership.hostAgentName))" : advice)
+            fix: advice.isEmpty ? "see \(directory.logFile(of: HostMembership.hostAgentName))" : advice)
           ProcessProblems.set([problem], of: job.rawValue)
         }
         (delay, failingSince) = (Self.retryDelay, since)
@@ -108,25 +108,25 @@ actor HostAgent: LoopActor {
   }
 
   /// Runs a job once. Returns the delay before the next run, or nil to wait for a trigger.
-  private func perform(_ job: Job, isTriggered: Bool) async throws -> Duration? {
+  private func runJobOnce(_ job: Job, isTriggered: Bool) async throws -> Duration? {
     switch job {
     case .storeWatch:
       try await watchStore()
       return .zero
     case .joinTokens: return try await watchJoinTokens()
     case .apiAddress:
-      return try await Reconnection(directory: directory, loop: loop).followAPIAddress(
+      return try await ServerReconnection(directory: directory, loop: loop).followAPIAddress(
         logger: logger)
-    case .nodeLabel: return try await ControlPlaneLabel(loop: loop).maintain(in: directory)
+    case .nodeLabel: return try await ControlPlaneLabel(loop: loop).ensureLabel(in: directory)
     case .certificates: return try await renewCertificates(isTriggered: isTriggered)
     case .settings: return try await applySettings()
     case .removal: return try await checkRemoval()
-    case .restoreNotice: return try await RestoreNotice(directory: directory, loop: loop).send()
-    case .servingCheck: return try await ServingCheck(directory: directory, loop: loop).record()
+    case .restoreNotice: return try await RestoreNotice(directory: directory, loop: loop).notifyReplacedServers()
+    case .servingCheck: return try await ClusterServingCheck(directory: directory, loop: loop).checkAndRecord()
     case .standbyMonitor:
       var decision = standby
       defer { standby = decision }
-      return try await StandbyMonitor(directory: directory, loop: loop, logger: logger).run(
+      return try await StandbyMonitor(directory: directory, loop: loop, logger: logger).reconcile(
         &decision)
     case .processes:
       let plan = try ClusterPlan.existing(in: directory)
@@ -142,18 +142,18 @@ actor HostAgent: LoopActor {
 
   private func sleep(_ job: Job, for delay: Duration?) async {
     await withCheckedContinuation { continuation in
-      let timer = delay.map { loop.schedule(after: $0) { self.assumeIsolated { $0.resume(job) } } }
+      let timer = delay.map { loop.schedule(after: $0) { self.assumeIsolated { $0.resumeJob(job) } } }
       sleepers[job] = (continuation, timer)
     }
   }
 
-  private func wake(_ job: Job) {
+  private func triggerJob(_ job: Job) {
     triggeredJobs.insert(job)
     if let timer = sleepers[job]?.timer { loop.cancel(timer) }
-    resume(job)
+    resumeJob(job)
   }
 
-  private func resume(_ job: Job) {
+  private func resumeJob(_ job: Job) {
     sleepers.removeValue(forKey: job)?.continuation.resume()
   }
 
@@ -206,11 +206,11 @@ actor HostAgent: LoopActor {
       var request = WatchCreateRequest(prefix: prefix, startRevision: (revision ?? 0) + 1)
       request.progressNotify = true
       var batches = store.client.watch(request).makeAsyncIterator()
-      try await JoinTokenExpiry(directory).update(from: store)
+      try await JoinTokenExpiryFile(directory).update(from: store)
       while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
         let batch = try await batches.next(isolation: self)
       {
-        if !batch.events.isEmpty { try await JoinTokenExpiry(directory).update(from: store) }
+        if !batch.events.isEmpty { try await JoinTokenExpiryFile(directory).update(from: store) }
       }
     } catch {
       await store.client.close()
@@ -249,18 +249,18 @@ actor HostAgent: LoopActor {
           let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
           let change = try await registration.perform(step, records, store)
           logger.warn(change)
-        } catch let rejected as HostRegistration.Rejected {
+        } catch let rejected as HostRegistration.HostRejectedError {
           try stopHost(because: rejected.message)
         }
       case .saveCAs:
         try records.authorities?.save(in: directory)
         saved.authorities = records.authorities
-        wake(.certificates)
+        triggerJob(.certificates)
       case .uploadCAs: if let localCAs { try await store.upload(localCAs) }
       case .saveServers(let servers):
         try save(servers, localHost: membership.host)
         saved.servers = servers
-      case .publishRecords: try publish(records, of: plan)
+      case .publishRecords: try publishToJobs(records, of: plan)
       case .repeatRemoval(let writes):
         do {
           _ = try await store.commit(writes.flatMap(\.operations), ifUnchangedSince: records)
@@ -288,17 +288,17 @@ actor HostAgent: LoopActor {
   private func save(_ servers: HostList, localHost: Host) throws {
     try HostMembership.saveServers(servers, in: directory)
     updatePeers?(servers.hosts(with: .controlPlane, excluding: localHost.name).map(\.address))
-    wake(.processes)
+    triggerJob(.processes)
     // The kubeconfig lists the API servers.
-    wake(.certificates)
+    triggerJob(.certificates)
   }
 
-  private func publish(_ records: ClusterRecords, of plan: ClusterPlan) throws {
+  private func publishToJobs(_ records: ClusterRecords, of plan: ClusterPlan) throws {
     latestRecords = records
-    wake(.settings)
+    triggerJob(.settings)
     guard plan.roles.contains(.controlPlane) else { return }
     let hosts = try records.rotationHosts(of: plan, in: directory)
-    if hosts.pending.isEmpty != rotationHosts.pending.isEmpty { wake(.certificates) }
+    if hosts.pending.isEmpty != rotationHosts.pending.isEmpty { triggerJob(.certificates) }
     rotationHosts = hosts
   }
 
@@ -354,11 +354,11 @@ actor HostAgent: LoopActor {
     if outcome.issuedCount > 0 {
       logger.info("certificates renewed", ["count": outcome.issuedCount])
     }
-    wake(.settings)
+    triggerJob(.settings)
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
     let nextStep = try syncCertificates.nextRotationTime(hosts: rotationHosts)
     guard nextStep <= Machine.wallTime() else { return min(outcome.nextDue, nextStep) }
-    for (domain, step) in try await syncCertificates.rotate([]).steps {
+    for (domain, step) in try await syncCertificates.rotateCAs([]).steps {
       logger.info(step.resultDescription, ["ca": domain.caName])
     }
     return now

@@ -9,11 +9,11 @@ extension Command {
   public static let hostAgent = Command(
     "keeper", summary: "Run the host agent (started by init and join)."
   ) {
-    .ofCluster("keelson keeper")
+    .forClusterCommand("keelson keeper")
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
-        try serve(try ClusterDirectory(clusterPath(values)))
+        try runHostAgent(try ClusterDirectory(clusterPath(values)))
         return 0
       } catch {
         printError("keeper: \((error as? CommandError)?.message ?? "\(error)")")
@@ -22,14 +22,14 @@ extension Command {
     }
   }
 
-  private static func serve(_ directory: ClusterDirectory) throws {
+  private static func runHostAgent(_ directory: ClusterDirectory) throws {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
     let signals = try loop.handleTermination { loop.stop() }
     try loop.respondToLivenessProbes()
     let plan = try ClusterPlan.existing(in: directory)
-    var port: BootstrapPort?
+    var port: BootstrapListener?
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
-      port = try BootstrapPort(
+      port = try BootstrapListener(
         BootstrapServer(directory: directory, loop: loop, logger: logger), plan: plan, loop: loop)
     } else {
       port = HealthEndpoint(directory: directory, loop: loop).listen(plan, logger: logger)

@@ -30,5 +30,5 @@ struct HostAgentStatus {
       + (virtualIP.map { ", holds the API virtual IP \($0)" } ?? "")
   }
 
-  var row: [String] { ClusterStatus.row(HostMembership.hostAgentName, process, state) }
+  var row: [String] { ClusterStatus.tableRow(HostMembership.hostAgentName, process, state) }
 }

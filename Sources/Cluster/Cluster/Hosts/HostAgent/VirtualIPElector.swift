@@ -20,30 +20,30 @@ struct APIVirtualIP {
   }
 
   var isAssigned: Bool {
-    get throws(Errno) { try entry(of: address) != nil }
+    get throws(Errno) { try linkAddress(of: address) != nil }
   }
 
-  func link() throws(Errno) -> NetworkLink { try .with(hostAddress) }
+  func hostLink() throws(Errno) -> NetworkLink { try .findByAddress(hostAddress) }
 
   /// Adds the address to the host's interface if it is missing, and optionally announces it by ARP.
   func assign(announces: Bool) throws(Errno) {
-    let link = try link()
+    let link = try hostLink()
     if try !isAssigned {
       var kernel = try NetlinkSocket(.route)
-      try kernel.perform([
-        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: link.index)
+      try kernel.sendRequests([
+        NetworkLink.addAddressRequest(.v4(address), prefixLength: 32, scope: .global, index: link.index)
       ])
     }
-    if announces { try link.announce(address) }
+    if announces { try link.sendGratuitousARP(address) }
   }
 
   func release() throws(Errno) {
-    guard let entry = try entry(of: address) else { return }
+    guard let entry = try linkAddress(of: address) else { return }
     var kernel = try NetlinkSocket(.route)
-    try kernel.perform([NetworkLink.removeAddress(entry)])
+    try kernel.sendRequests([NetworkLink.removeAddressRequest(entry)])
   }
 
-  private func entry(of target: IPv4Address) throws(Errno) -> LinkAddress? {
+  private func linkAddress(of target: IPv4Address) throws(Errno) -> LinkAddress? {
     var kernel = try NetlinkSocket(.route)
     return try kernel.addresses(.v4).first { $0.address == .v4(target) }
   }
@@ -63,7 +63,7 @@ final class VirtualIPElector {
   private let logger: Logger
   private let probe: ReadinessProbe
   private let server: ClusterAPIServer
-  private var election: AddressElection
+  private var election: VirtualIPElection
   private var port: UDPPort?
   private var detector: AddressConflictDetector?
   private var isReady: Bool
@@ -110,16 +110,16 @@ final class VirtualIPElector {
     probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
     server = plan.apiServers[0]
     (self.virtualIP, self.loop, self.logger) = (virtualIP, loop, logger)
-    key = try .ofControlPlaneHost(in: directory)
+    key = try .requireClusterKey(in: directory)
     peers = plan.otherServers(with: .controlPlane).map(\.address)
     // Keep the address across a restart of the host agent, so that clients stay connected.
     isReady = try virtualIP.isAssigned
-    election = AddressElection(localAddress: hostAddress, isHolder: isReady, now: Machine.now())
+    election = VirtualIPElection(localAddress: hostAddress, isHolder: isReady, now: Machine.now())
     port = try UDPPort(try DatagramSocket.bind(to: Self.socketAddress(hostAddress)), loop: loop) {
       [weak self] in
       if case .success(let (bytes, _)) = $0 { self?.receive(bytes) }
     }
-    _ = loop.scheduleRepeating(every: AddressElection.interval) { [self] in tick() }
+    _ = loop.scheduleRepeating(every: VirtualIPElection.interval) { [self] in tick() }
   }
 
   private static func socketAddress(_ host: IPv4Address) -> SocketAddress {
@@ -129,12 +129,12 @@ final class VirtualIPElector {
   private func receive(_ datagram: Bytes) {
     let fields = key.open(datagram, context: Self.context)?.text.split(byte: " ") ?? []
     guard fields.count == 2, let holder = IPv4Address(String(fields[0])) else { return }
-    step { $0.receive(.init(holder: holder, isReady: fields[1] == "ready"), now: Machine.now()) }
+    updateElection { $0.receive(.init(holder: holder, isReady: fields[1] == "ready"), now: Machine.now()) }
   }
 
   private func tick() {
-    var claim: AddressElection.Claim?
-    step { [isReady, peers] in
+    var claim: VirtualIPElection.Claim?
+    updateElection { [isReady, peers] in
       claim = $0.tick(isReady: isReady, others: peers, now: Machine.now())
     }
     if let claim { send(claim) }
@@ -143,15 +143,15 @@ final class VirtualIPElector {
     if !isReady || election.hasConflict || ticks.isMultiple(of: Self.ticksPerProbe) {
       probeAPIServer()
     }
-    if ticks.isMultiple(of: Self.ticksPerLinkCheck) { updateDetector() }
+    if ticks.isMultiple(of: Self.ticksPerLinkCheck) { updateConflictDetector() }
     if election.needsARPProbe { detector?.probe() }
     ticks += 1
   }
 
   /// Keeps the detector on the host's interface, which may be recreated.
-  private func updateDetector() {
+  private func updateConflictDetector() {
     do throws(Errno) {
-      let link = try virtualIP.link()
+      let link = try virtualIP.hostLink()
       let current = detector?.link
       if link.index == current?.index, link.hardwareAddress == current?.hardwareAddress { return }
       detector.take()?.close()
@@ -167,7 +167,7 @@ final class VirtualIPElector {
     }
   }
 
-  private func step(_ body: (inout AddressElection) -> Void) {
+  private func updateElection(_ body: (inout VirtualIPElection) -> Void) {
     let before = election.isHolder
     body(&election)
     guard election.isHolder != before else { return }
@@ -201,7 +201,7 @@ final class VirtualIPElector {
     }
   }
 
-  private func send(_ claim: AddressElection.Claim) {
+  private func send(_ claim: VirtualIPElection.Claim) {
     let sealed = key.seal(
       Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
     for other in peers {
@@ -219,10 +219,10 @@ final class VirtualIPElector {
       election.hasConflict || startedAt - lastStoreContact > Self.storeGracePeriod / 2
     Task(executorPreference: loop) { [probe, server, loop] in
       // Some checks need a new connection, to detect a server that only serves its existing ones.
-      let isServing = await (checksStore ? probe : probe.persistent).state(of: server) == .ready
+      let isServing = await (checksStore ? probe : probe.persistent).readiness(of: server) == .ready
       let hasStore =
         isServing && checksStore
-        ? await probe.persistent.state(of: server, check: "/etcd") == .ready : false
+        ? await probe.persistent.readiness(of: server, check: "/etcd") == .ready : false
       loop.submit {
         boundSelf.value.handleProbeResult(
           isServing: isServing, hasStore: hasStore, startedAt: startedAt)

@@ -28,9 +28,9 @@ struct BootstrapClient {
 
   /// Fetches the CA over an unverified connection, and accepts it only if it matches the token's
   /// pin. No secret is sent before that.
-  func discover(at name: String, for token: JoinToken) async throws -> PinnedServer {
+  func discoverServer(at name: String, for token: JoinToken) async throws -> PinnedServer {
     let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
-    let offered = try Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
+    let offered = try Certificate.parseAll(inPEM: Bytes(response["authorities"]?.string ?? ""))
     guard let pinnedCA = offered.first(where: { token.matchesPin(fingerprint: $0.fingerprint) }),
       let address = response["address"]?.string.flatMap({ IPv4Address($0) })
     else {
@@ -55,7 +55,7 @@ struct BootstrapClient {
   }
 
   /// Returns the address of the control plane host that responds at `name`. It is not verified.
-  func address(of name: String) async throws -> IPv4Address {
+  func controlPlaneAddress(of name: String) async throws -> IPv4Address {
     let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     guard let address = response["address"]?.string.flatMap({ IPv4Address($0) }) else {
       throw CommandError("\(name) is not a control plane host")
@@ -79,12 +79,12 @@ struct BootstrapClient {
   // MARK: - With the host's certificate
 
   /// Renews all of the host's certificates with a new key, and returns their number.
-  func renew(_ plan: ClusterPlan) async throws -> Int {
-    try await renew(plan, replacesCAs: false).count
+  func renewCertificates(_ plan: ClusterPlan) async throws -> Int {
+    try await renewCertificates(plan, replacesCAs: false).count
   }
 
   /// Returns the number of new certificates, and the response.
-  func renew(_ plan: ClusterPlan, replacesCAs: Bool) async throws -> (
+  func renewCertificates(_ plan: ClusterPlan, replacesCAs: Bool) async throws -> (
     count: Int, response: JSONValue
   ) {
     let key = try PrivateKey.generate()
@@ -98,7 +98,7 @@ struct BootstrapClient {
   }
 
   /// Returns the versions of the control plane hosts that respond.
-  func versions(_ plan: ClusterPlan) async throws -> [String] {
+  func controlPlaneVersions(_ plan: ClusterPlan) async throws -> [String] {
     let tls = try TLSContext(
       .client(trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"]))
     var versions: [String] = []
@@ -114,13 +114,13 @@ struct BootstrapClient {
     return versions
   }
 
-  func leave(_ plan: ClusterPlan) async throws {
+  func leaveCluster(_ plan: ClusterPlan) async throws {
     _ = try await callAnyServer(.leave, [:], plan)
   }
 
   /// Requests a change of this host's record, and returns the response. A change of roles requires
   /// a token.
-  func change(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws -> JSONValue {
+  func requestHostChange(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws -> JSONValue {
     let body: JSONValue = [
       "host": host.json, "token": token.map { .string("\($0)") } ?? .null,
       "version": .string(ProductVersion.text),
@@ -129,7 +129,7 @@ struct BootstrapClient {
   }
 
   /// Returns false if no bootstrap server responds.
-  func isRemoved(_ plan: ClusterPlan) async -> Bool {
+  func isHostRemoved(_ plan: ClusterPlan) async -> Bool {
     (try? await callAnyServer(.registration, [:], plan))?["isRemoved"]?.bool == true
   }
 
@@ -156,7 +156,7 @@ struct BootstrapClient {
   }
 
   /// Sends a `RestoreNotice`. It contains no secret, so the receiver is not verified.
-  func notify(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan) async throws
+  func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan) async throws
     -> JSONValue
   {
     try await send(.restored, body, to: "\(address)", try hostTLS(plan, verifiesServer: false))
@@ -169,9 +169,9 @@ struct BootstrapClient {
       let response = try? await send(
         .discover, [:], to: "\(address)", try Self.unverifiedTLS(), connectTimeout: .seconds(1)),
       response["cluster"]?.string == plan.token,
-      let offered = try? Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
+      let offered = try? Certificate.parseAll(inPEM: Bytes(response["authorities"]?.string ?? ""))
     else { return false }
-    let trustedCAs = try Certificate.all(
+    let trustedCAs = try Certificate.parseAll(
       inPEM: Files.read(plan.caBundlePath(.storeNodes, in: directory)))
     return Set(offered.map(\.fingerprint)).isDisjoint(with: trustedCAs.map(\.fingerprint))
   }
@@ -185,8 +185,8 @@ struct BootstrapClient {
   private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
     try PKIDirectory(cluster: directory).finishReplacement(of: LeafCertificateSpec.hostFile)
     let credentials = TLSCredentials(
-      certificateFile: directory.certificate(LeafCertificateSpec.hostFile),
-      privateKeyFile: directory.key(LeafCertificateSpec.hostFile))
+      certificateFile: directory.certificateFile(LeafCertificateSpec.hostFile),
+      privateKeyFile: directory.privateKeyFile(LeafCertificateSpec.hostFile))
     var settings = TLSSettings.client(
       credentials, trustedFile: plan.caBundlePath(.storeNodes, in: directory),
       protocols: ["http/1.1"])

@@ -9,7 +9,7 @@ import Transport
 
 /// Serves a `BootstrapServer` over HTTPS. Client certificates are optional, and expired ones are
 /// accepted.
-final class BootstrapPort: PlainHTTPDelegate {
+final class BootstrapListener: PlainHTTPDelegate {
   private let bootstrapServer: BootstrapServer
   private let loop: EventLoop
   private var server: HTTPServer?
@@ -25,7 +25,7 @@ final class BootstrapPort: PlainHTTPDelegate {
     let leaf = HealthEndpoint.certificate(of: try plan.requireMembership().host).name
     var settings = TLSSettings.server(
       TLSCredentials(
-        certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
+        certificateFile: directory.certificateFile(leaf), privateKeyFile: directory.privateKeyFile(leaf)),
       trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true

@@ -87,7 +87,7 @@ struct BootstrapServer: Sendable {
     let plan = try ClusterPlan.existing(in: directory)
     let membership = try plan.requireMembership()
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    return try await store.closing {
+    return try await store.closingAfter {
       switch call {
       case .discover:
         return [
@@ -100,26 +100,26 @@ struct BootstrapServer: Sendable {
       case .settings:
         _ = try await authorizeJoin(body, store)
         var offered = plan
-        offered.setValues(
+        offered.setSettingValues(
           try await store.records().settings?.decrypted(in: directory).values ?? [:])
         return ["settings": offered.settings, "api": membership.api]
-      case .join: return try await join(body, plan, store)
-      case .renew: return try await renew(body, from: peer, plan, store)
+      case .join: return try await handleJoin(body, plan, store)
+      case .renew: return try await handleRenewal(body, from: peer, plan, store)
       case .leave:
         guard let expiry = peer?.notAfter, Machine.wallTime() < expiry else {
           throw Rejection(message: "this request requires an unexpired host certificate")
         }
         let host = try await registeredHost(of: peer, store)
-        try await store.records().hostList.checkRemoval(of: host.name)
+        try await store.records().hostList.requireRemovableHost(of: host.name)
         try await store.remove(host)
         logger.info("host left the cluster", ["host": host.name])
         return [:]
-      case .change: return try await change(body, from: client, plan, store)
-      case .registration: return try await registration(body, of: try HostCertificate(peer), store)
+      case .change: return try await handleHostChange(body, from: client, plan, store)
+      case .registration: return try await handleRegistration(body, of: try HostCertificateIdentity(peer), store)
       case .restored:
-        guard try !isRemoved(try HostCertificate(peer)) else { return ["isOtherCluster": false] }
+        guard try !isRemoved(try HostCertificateIdentity(peer)) else { return ["isOtherCluster": false] }
         let notice = RestoreNotice(directory: directory, loop: loop)
-        return ["isOtherCluster": .bool(try await notice.receive(body, logger: logger))]
+        return ["isOtherCluster": .bool(try await notice.handleNotice(body, logger: logger))]
       case .lockSettings:
         let host = try await registeredHost(of: peer, store)
         return [
@@ -138,14 +138,14 @@ struct BootstrapServer: Sendable {
   {
     let records = try await store.records()
     let hosts = try HostHistory(in: directory, adding: records).excludingRemoved(records.hostList)
-    return try HostCertificate(peer).host(in: hosts)
+    return try HostCertificateIdentity(peer).host(in: hosts)
   }
 
-  private func isRemoved(_ peer: HostCertificate) throws -> Bool {
+  private func isRemoved(_ peer: HostCertificateIdentity) throws -> Bool {
     try !HostHistory(in: directory).removed.isDisjoint(with: peer.uids)
   }
 
-  private func registration(_ body: JSONValue, of peer: HostCertificate, _ store: HostStore)
+  private func handleRegistration(_ body: JSONValue, of peer: HostCertificateIdentity, _ store: HostStore)
     async throws -> JSONValue
   {
     let seconds = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime())
@@ -160,12 +160,12 @@ struct BootstrapServer: Sendable {
     guard body["checksMember"]?.bool == true else { return ["isRemoved": false] }
     let host = try peer.host(in: try await store.records().allHosts(historyIn: directory))
     return [
-      "isRemoved": false, "hasMember": .bool(try await store.members(for: host).entry != nil),
+      "isRemoved": false, "hasMember": .bool(try await store.memberPlan(for: host).entry != nil),
       "restoreAgeSeconds": age,
     ]
   }
 
-  private func change(
+  private func handleHostChange(
     _ body: JSONValue, from client: HTTPPeer, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
     let current = try await registeredHost(of: client.identity, store)
@@ -191,7 +191,7 @@ struct BootstrapServer: Sendable {
         message: "the request came from \(client.host), not from \(desired.address): make the new "
           + "address the source address for traffic to the control plane hosts")
     }
-    let host = try await store.change(to: desired, in: plan, historyIn: directory, loop: loop)
+    let host = try await store.changeHost(to: desired, in: plan, historyIn: directory, loop: loop)
     logger.info("host changed", ["host": host.name, "address": host.address, "roles": host.roles])
     guard hasToken, host.roles.contains(.controlPlane) else { return ["host": host.json] }
     return ["host": host.json, "clusterKey": .string(try Files.read(directory.clusterKey).text)]
@@ -199,14 +199,14 @@ struct BootstrapServer: Sendable {
 
   /// Returns the requesting host and its token's grant, if the token and the version are accepted.
   private func authorizeJoin(_ body: JSONValue, _ store: HostStore) async throws -> (
-    Host, JoinGrant
+    Host, JoinTokenGrant
   ) {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
-      let grant = try await store.grants()[token.id]
-    else { throw Rejection(message: JoinGrant.unknownTokenMessage) }
+      let grant = try await store.joinGrants()[token.id]
+    else { throw Rejection(message: JoinTokenGrant.unknownTokenMessage) }
     let validationError =
       grant.rejectionReason(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
-      ?? VersionSkew.violation(
+      ?? VersionSkew.skewViolation(
         to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
     if let validationError { throw Rejection(message: validationError) }
     if try ClusterPlan.existing(in: directory).network.bgp.isEnabled,
@@ -217,7 +217,7 @@ struct BootstrapServer: Sendable {
     return (host, grant)
   }
 
-  private func join(
+  private func handleJoin(
     _ body: JSONValue, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
     let (joiningHost, grant) = try await authorizeJoin(body, store)
@@ -234,14 +234,14 @@ struct BootstrapServer: Sendable {
     var request = JoinRequest(joiningHost: joiningHost, podRange: plan.nodeSettings.clusterRange)
     (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
     request.hasNode = try await store.hasNode(joiningHost.name)
-    let host = try await store.update { records in
-      try request.record(in: records.hostList, history: HostHistory(in: directory, adding: records))
+    let host = try await store.updateHost { records in
+      try request.admittedRecord(in: records.hostList, history: HostHistory(in: directory, adding: records))
       {
         Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
       }
     }
     let records = try await store.records()
-    var response = try credentials(of: host, for: key, plan, records.hostList, records.authorities)
+    var response = try issueCredentials(of: host, for: key, plan, records.hostList, records.authorities)
     response["host"] = host.json
     response["clusterSettings"] = try records.settings?.decrypted(in: directory).limited(
       to: host.roles
@@ -256,7 +256,7 @@ struct BootstrapServer: Sendable {
     return .object(response)
   }
 
-  private func renew(
+  private func handleRenewal(
     _ body: JSONValue, from peer: CertificateIdentity?, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
     let key = try Self.publicKey(in: body)
@@ -266,44 +266,44 @@ struct BootstrapServer: Sendable {
     } catch {
       let servers = plan.membership?.servers ?? HostList()
       guard
-        let host = try HostCertificate(peer).server(
+        let host = try HostCertificateIdentity(peer).serverRecord(
           in: servers, history: HostHistory(in: directory))
       else { throw error }
-      return .object(try credentials(of: host, for: key, plan, servers, try .load(in: directory)))
+      return .object(try issueCredentials(of: host, for: key, plan, servers, try .load(in: directory)))
     }
     let hostList = try HostHistory(in: directory, adding: records).excludingRemoved(
       records.hostList)
-    switch try HostCertificate(peer).renewal(
+    switch try HostCertificateIdentity(peer).decideRenewal(
       claiming: Host(body["host"]), in: hostList, podRange: plan.nodeSettings.clusterRange,
       apiAddress: plan.membership?.apiAddress)
     {
     case .register(let node):
       try await store.registerAgain(node, historyIn: directory)
       logger.info("host registered again", ["host": node.name, "address": node.address])
-      return .object(try credentials(of: node, for: key, plan, hostList, records.authorities))
+      return .object(try issueCredentials(of: node, for: key, plan, hostList, records.authorities))
     case .issue(let host):
       if host.roles == .node, try await !store.hasNode(host.name) {
         throw Rejection(
           message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
       }
-      return .object(try credentials(of: host, for: key, plan, hostList, records.authorities))
+      return .object(try issueCredentials(of: host, for: key, plan, hostList, records.authorities))
     }
   }
 
   /// Signs a host's certificates, and adds the other data that it needs to reach the servers. A
   /// control plane host signs its own certificates.
-  private func credentials(
+  private func issueCredentials(
     of host: Host, for key: PublicKey, _ localPlan: ClusterPlan, _ hostList: HostList,
     _ sharedCAs: SharedCAs?
   ) throws -> JSONObject {
     guard let sharedCAs else {
       throw CommandError("the cluster's CA certificates are missing from the store")
     }
-    let signers = try sharedCAs.signers(key: try .ofControlPlaneHost(in: directory))
+    let signers = try sharedCAs.signers(key: try .requireClusterKey(in: directory))
     var plan = localPlan
     var membership = HostMembership(
       host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32))
-    membership.update(api: localPlan.membership?.api)
+    membership.updateAPISettings(api: localPlan.membership?.api)
     plan.setMembership(membership)
     var leaves = JSONObject()
     for leaf in LeafCertificateSpec.all(of: plan, in: directory)
@@ -332,13 +332,13 @@ struct BootstrapServer: Sendable {
   }
 }
 
-extension HostCertificate {
+extension HostCertificateIdentity {
   fileprivate init(_ peer: CertificateIdentity?) throws {
     guard let peer else {
       throw BootstrapServer.Rejection(message: "this request requires a host certificate")
     }
     let uids = peer.organizations.compactMap {
-      $0.removingPrefix(LeafCertificateSpec.group(ofUID: ""))
+      $0.removingPrefix(LeafCertificateSpec.organization(ofUID: ""))
     }
     self.init(name: peer.commonName, uids: uids.map { String($0) })
   }

@@ -21,28 +21,28 @@ struct HostJoin {
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
     let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     do {
-      try await store.closing {
+      try await store.closingAfter {
         let records = try await store.records()
-        if let step = try withCommandErrors({ try registration.observe(records).stepAtStart() }) {
-          steps.done("cluster", try await registration.perform(step, records, store))
+        if let step = try withCommandErrors({ try registration.makeRegistrationPlan(records).stepAtStart() }) {
+          steps.printStep("cluster", try await registration.perform(step, records, store))
         }
         try await requireListedMember(in: store, servers: records.hostList.servers)
       }
-    } catch let rejected as HostRegistration.Rejected {
+    } catch let rejected as HostRegistration.HostRejectedError {
       throw CommandError(rejected.message)
     } catch is StoreError {
       if try await registration.isRemoved() {
         throw CommandError(.hostRemoved(try plan.requireMembership().host.name))
       }
-      steps.done("cluster", "not responding yet; a majority of the store members must be running")
+      steps.printStep("cluster", "not responding yet; a majority of the store members must be running")
     }
   }
 
   private func requireListedMember(in store: HostStore, servers: HostList) async throws {
-    guard let member = plan.members.first, MemberData(path: directory.data(of: member.name)).exists
+    guard let member = plan.members.first, MemberDataDirectory(path: directory.dataPath(of: member.name)).exists
     else { return }
     let host = try plan.requireMembership().host
-    let members = try await store.members(for: host)
+    let members = try await store.memberPlan(for: host)
     try withCommandErrors {
       try members.requireListed(servers: servers.hosts(with: .controlPlane, excluding: host.name))
     }
@@ -53,7 +53,7 @@ struct HostJoin {
     let name = ClusterPlan.Member(of: host).name
     let store = HostStore(try access.client(plan.otherEndpoints, timeout: .seconds(10)))
     var lastError = ""
-    try await store.closing {
+    try await store.closingAfter {
       // The store accepts one new member at a time, and another host may be joining.
       _ = try await loop.pollUntil(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
@@ -62,7 +62,7 @@ struct HostJoin {
             + "then run 'keelson up' on this host to continue")
       } _: { () -> Bool? in
         do {
-          for step in try await store.members(for: host).additionSteps {
+          for step in try await store.memberPlan(for: host).additionSteps {
             switch step {
             case .remove(let id): _ = try await store.client.memberRemove(id: id)
             case .add(let url):
@@ -76,7 +76,7 @@ struct HostJoin {
         }
       }
     }
-    steps.done("store", "added member \(name)")
+    steps.printStep("store", "added member \(name)")
   }
 
   func uploadCAs() async throws {
@@ -87,15 +87,15 @@ struct HostJoin {
   func labelNode() async throws {
     let name = try plan.requireMembership().host.name
     try await withStore {
-      try await ControlPlaneLabel(loop: loop).add(toNode: name, ObjectAccess(client: $0.client))
+      try await ControlPlaneLabel(loop: loop).add(toNode: name, DirectObjectClient(client: $0.client))
     }
   }
 
-  func announce() async throws {
+  func announceHost() async throws {
     let host = try plan.requireMembership().host
     try await withStore { store in
-      _ = try await store.update { records in
-        try withCommandErrors { try RegistrationPlan.announcement(of: host, in: records.hostList) }
+      _ = try await store.updateHost { records in
+        try withCommandErrors { try RegistrationPlan.announcedRecord(of: host, in: records.hostList) }
       }
     }
   }
@@ -104,11 +104,11 @@ struct HostJoin {
     try await withStore {
       try HostMembership.saveServers(try await $0.records().hostList.servers, in: directory)
     }
-    steps.done("announced", "the other hosts can now use the servers on this host")
+    steps.printStep("announced", "the other hosts can now use the servers on this host")
   }
 
   private func withStore(_ body: (HostStore) async throws -> Void) async throws {
     let store = HostStore(try access.client())
-    try await store.closing { try await body(store) }
+    try await store.closingAfter { try await body(store) }
   }
 }

@@ -16,7 +16,7 @@ struct HostPreflight {
 
   /// Builds the host from `--name`, `--address` and `--roles`. The default address is the source
   /// address of the route to `peer`, or of the default route.
-  static func host(_ values: FlagValues, towards peer: IPv4Address?, defaultName: String? = nil)
+  static func makeHost(_ values: FlagValues, towards peer: IPv4Address?, defaultName: String? = nil)
     throws -> Host
   {
     var kernel = try NetlinkSocket(.route)
@@ -96,7 +96,7 @@ struct HostPreflight {
     var problems: [CommandError] = []
     let runtime = OCIRuntime.isInstalled("crun") ? "crun" : "runc"
     let missing = [(runtime, runtime), ("nft", "nftables")].filter {
-      Process.find($0.0, path: SubprocessRun.searchPath) == nil
+      Process.findExecutable($0.0, path: SubprocessResult.searchPath) == nil
     }
     if let blocker = NodeDirectory(directory.path).containerSupportError() {
       problems.append(
@@ -106,13 +106,13 @@ struct HostPreflight {
             "\(missing.map(\.0).joined(separator: " and ")) not found",
             advice: "run apt-get install -y " + missing.map(\.1).joined(separator: " ")))
     }
-    if plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS {
+    if plan.network.proxyMode == .ipvs, !ProxyKernelWriter.hasIPVS {
       problems.append(CommandError("the kernel has no IPVS support", advice: "run modprobe ip_vs"))
     }
     problems += plan.routingProblems
     // The bridge of a running cluster is a network of the host, so it would count as an overlap.
     if try plan.activeNetwork(in: directory)?.exists() != true,
-      let validationError = try plan.overlapOnThisHost()
+      let validationError = try plan.rangeOverlapMessage()
     {
       let command = plan.membership == nil ? "up" : "init"
       problems.append(
@@ -188,7 +188,7 @@ struct HostPreflight {
 }
 
 extension FlagSet {
-  mutating func declareHost(roles: String) {
+  mutating func declareHostFlags(roles: String) {
     declare("name", .text, help: "name of this host and its Node (default: the hostname)")
     declare(
       "address", .text,
@@ -202,17 +202,17 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func roles() throws(BadFlag) -> HostRoles {
+  func roles() throws(InvalidFlagError) -> HostRoles {
     guard let roles = HostRoles(text("roles")) else {
-      throw BadFlag("--roles: " + HostRoles.invalidValueMessage)
+      throw InvalidFlagError("--roles: " + HostRoles.invalidValueMessage)
     }
     return roles
   }
 
-  func address(_ name: String) throws(BadFlag) -> IPv4Address? {
+  func address(_ name: String) throws(InvalidFlagError) -> IPv4Address? {
     guard isGiven(name) else { return nil }
     guard let address = IPv4Address(text(name)) else {
-      throw BadFlag("--\(name): expected an IPv4 address")
+      throw InvalidFlagError("--\(name): expected an IPv4 address")
     }
     return address
   }

@@ -18,7 +18,7 @@ extension Command {
         let directory = try ClusterDirectory(clusterPath(values))
         let steps = StepPrinter()
         let start = ClusterStart(
-          directory: directory, loop: loop, options: try .none(), steps: steps)
+          directory: directory, loop: loop, options: try .empty(), steps: steps)
         let plan: ClusterPlan
         if values.boolean("convert") {
           let conversion = try ClusterConversionRunner(start: start)
@@ -31,20 +31,20 @@ extension Command {
           in: StoreAccess(plan: plan, directory: directory, loop: loop), steps: steps)
         let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
         if try values.roles() == .store {
-          steps.heading("Store ready in \(formatSeconds(steps.elapsed)) s.")
+          steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s.")
           printOutput(
             "This host also has the role control-plane, which admits hosts and holds the CAs.")
           printOutput(
             "To add a member (three in all are recommended), run this on its host within 2 hours:")
-          printOutput("  " + (try await tokens.joinCommand(roles: .store)))
+          printOutput("  " + (try await tokens.createJoinCommand(roles: .store)))
           return 0
         }
-        steps.heading("Cluster ready in \(formatSeconds(steps.elapsed)) s. To use kubectl:")
+        steps.printHeading("Cluster ready in \(formatSeconds(steps.elapsed)) s. To use kubectl:")
         printOutput("  export KUBECONFIG=\(directory.kubeconfig.shellWord)")
         printOutput("\nTo add a worker node, run this on it within 24 hours:")
-        printOutput("  " + (try await tokens.joinCommand(roles: .node)))
+        printOutput("  " + (try await tokens.createJoinCommand(roles: .node)))
         printOutput("To add a control plane host (three are recommended), run this within 2 hours:")
-        printOutput("  " + (try await tokens.joinCommand(roles: .all)))
+        printOutput("  " + (try await tokens.createJoinCommand(roles: .all)))
         return 0
       }
     }
@@ -53,8 +53,8 @@ extension Command {
 
 extension FlagSet {
   static var ofInit: FlagSet {
-    var flags = FlagSet.ofCluster("keelson init")
-    flags.declareHost(roles: "all")
+    var flags = FlagSet.forClusterCommand("keelson init")
+    flags.declareHostFlags(roles: "all")
     flags.declare(
       "api-address", .text,
       help: "virtual IP for the API server: an unused address in the control plane hosts' subnet")
@@ -79,7 +79,7 @@ extension SetupPlan {
 private func createCluster(_ values: FlagValues, _ start: ClusterStart) async throws -> ClusterPlan
 {
   let directory = start.directory
-  var plan = try firstPlan(values)
+  var plan = try initialPlan(values)
   try start.preflight()
   let lock = try start.acquireLock()
   let steps = try withCommandErrors(try SetupPlan(directory).initSteps)
@@ -98,16 +98,16 @@ private func createCluster(_ values: FlagValues, _ start: ClusterStart) async th
   return try await start.run(holding: lock)
 }
 
-private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
+private func initialPlan(_ values: FlagValues) throws -> ClusterPlan {
   var plan = ClusterPlan(
-    token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
+    token: "keelson-" + String(Machine.randomUInt64(), radix: 16), members: [], nodes: [])
   plan.nodeSettings.runtime = .containers
   _ = try ClusterOptions(values)
   let roles = try values.roles()
   guard roles == .store || roles.isSuperset(of: [.store, .controlPlane]) else {
-    throw BadFlag("--roles: the first host must have the roles store and control-plane")
+    throw InvalidFlagError("--roles: the first host must have the roles store and control-plane")
   }
-  var host = try HostPreflight.host(values, towards: try values.address("api-address"))
+  var host = try HostPreflight.makeHost(values, towards: try values.address("api-address"))
   // Only a control plane host issues and renews certificates.
   host.roles.insert(.controlPlane)
   host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
@@ -150,7 +150,7 @@ extension ClusterPlan {
       directory.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n")
     )
     try SharedCAs(
-      of: self, in: directory, key: try .ofControlPlaneHost(in: directory), generation: 1
+      of: self, in: directory, key: try .requireClusterKey(in: directory), generation: 1
     )
     .save(in: directory)
   }
@@ -163,7 +163,7 @@ private func isAddressInUse(at address: IPv4Address, loop: EventLoop) async thro
     let socket = try Socket.connect(
       to: SocketAddress(.v4(address.bits), port: HostMembership.apiPort))
     try await loop.sleep(for: .milliseconds(200))
-    try socket.pendingError()
+    try socket.throwPendingError()
     _ = try socket.peerAddress()
     return true
   } catch let error as Errno {

@@ -10,8 +10,8 @@ extension Command {
   public static let join = Command(
     "join", summary: "Join this host to a cluster that was created with keelson init."
   ) {
-    var flags = FlagSet.ofCluster("keelson join", operands: "ADDRESS TOKEN|-")
-    flags.declareHost(roles: "node")
+    var flags = FlagSet.forClusterCommand("keelson join", operands: "ADDRESS TOKEN|-")
+    flags.declareHostFlags(roles: "node")
     flags.declare(
       "agent-flag", .repeated,
       help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
@@ -24,7 +24,7 @@ extension Command {
       runOnEventLoop { loop in
         let joining = try JoinOperation(values, loop: loop)
         let plan = try await joining.run()
-        joining.steps.heading(
+        joining.steps.printHeading(
           "Joined the cluster in \(formatSeconds(joining.steps.elapsed)) s with the roles "
             + "\(plan.roles).")
         let members = plan.otherServers(with: .store).count + 1
@@ -52,18 +52,18 @@ private struct JoinOperation {
 
   init(_ values: FlagValues, loop: EventLoop) throws {
     guard values.operands.count == 2 else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "expected ADDRESS and TOKEN; run 'keelson token create' on a control plane "
           + "host to get them")
     }
     // A command line is visible to all users of the host.
     let text = values.operands[1] == "-" ? readLine() ?? "" : values.operands[1]
     guard let token = JoinToken(text) else {
-      throw BadFlag(
+      throw InvalidFlagError(
         "invalid join token: expected groups of 6, "
           + "20 and 32 hexadecimal digits separated by dots")
     }
-    agentFlags = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
+    agentFlags = try ClusterOptions.validatedAgentFlags(values.repeatedValues("agent-flag"))
     _ = try (values.roles(), values.address("address"), values.addsFirewallRules())
     _ = try values.externalAddress()
     self.values = values
@@ -76,21 +76,21 @@ private struct JoinOperation {
   }
 
   func run() async throws -> ClusterPlan {
-    let start = ClusterStart(directory: directory, loop: loop, options: try .none(), steps: steps)
+    let start = ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
     try start.preflight()
     let lock = try start.acquireLock()
     let joinSteps = try withCommandErrors(try SetupPlan(directory).joinSteps)
     let client = BootstrapClient(directory: directory, loop: loop)
-    let server = try await client.discover(at: address, for: token)
-    steps.done("cluster", "verified the CA of \(server.address) against the token")
-    let joiningHost = try HostPreflight.host(values, towards: server.address)
+    let server = try await client.discoverServer(at: address, for: token)
+    steps.printStep("cluster", "verified the CA of \(server.address) against the token")
+    let joiningHost = try HostPreflight.makeHost(values, towards: server.address)
     let offer = try await client.requestJoin(as: joiningHost, by: token, key: nil, at: server)
-    try HostPreflight(plan: try plan(offer, for: joiningHost), directory: directory).run(
+    try HostPreflight(plan: try makePlan(offer, for: joiningHost), directory: directory).run(
       towards: server.address)
-    steps.done("host", "preflight checks passed")
+    steps.printStep("host", "preflight checks passed")
 
     let key = try PrivateKey.generate()
-    var (plan, response) = (try plan(offer, for: joiningHost), JSONValue.null)
+    var (plan, response) = (try makePlan(offer, for: joiningHost), JSONValue.null)
     for step in joinSteps {
       switch step {
       case .createSecret:
@@ -99,13 +99,13 @@ private struct JoinOperation {
         response = try await client.requestJoin(as: joiningHost, by: token, key: key, at: server)
         plan = try admittedPlan(offer, response)
       case .deleteKeys: try directory.deleteKeys()
-      case .saveResponse: try save(response, key: key, in: &plan)
+      case .saveResponse: try saveJoinResponse(response, key: key, in: &plan)
       case .savePlan: try Files.replace(directory.clusterFile, with: plan.encoded)
       case .deleteSecret: try Files.removeTree(directory.joinSecret)
       }
     }
     let name = joiningHost.name
-    steps.done(
+    steps.printStep(
       "admitted", plan.nodes.isEmpty ? name : "\(name), pods \(plan.podRanges(ofNode: 0).commaList)"
     )
     var joining = start
@@ -117,13 +117,13 @@ private struct JoinOperation {
     guard let host = Host(response["host"]) else {
       throw CommandError("cannot join the cluster: the control plane host sent an invalid response")
     }
-    var plan = try plan(offer, for: host)
+    var plan = try makePlan(offer, for: host)
     plan.membership?.servers = HostList(response["servers"]) ?? HostList()
     plan.sharesDirectory = try !directory.foreignPaths().isEmpty
     return plan
   }
 
-  private func save(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan) throws {
+  private func saveJoinResponse(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan) throws {
     if let clusterKey = response["clusterKey"]?.string {
       try Files.update(directory.clusterKey, to: Bytes(clusterKey))
     }
@@ -133,11 +133,11 @@ private struct JoinOperation {
     }
   }
 
-  private func plan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
+  private func makePlan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
     var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
     plan.nodeSettings.inheritAgentFlags(overriddenBy: agentFlags)
     var membership = try HostPreflight.membership(of: host, in: plan)
-    membership.update(api: offer["api"])
+    membership.updateAPISettings(api: offer["api"])
     membership.externalAddress = try values.externalAddress()
     plan.setMembership(membership)
     if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }

@@ -36,23 +36,23 @@ extension Command {
     "join-token", summary: "Create a join token, like keelson token create.",
     operands: .words(["worker", "manager"])
   ) {
-    var flags = FlagSet.ofCluster("keelson swarm join-token", operands: "worker|manager")
+    var flags = FlagSet.forClusterCommand("keelson swarm join-token", operands: "worker|manager")
     flags.declare("quiet", letter: "q", .boolean, help: "print only the token")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard [["worker"], ["manager"]].contains(values.operands) else {
-        throw BadFlag("expected worker or manager")
+        throw InvalidFlagError("expected worker or manager")
       }
       let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-      let line = try await tokens.joinCommand(roles: values.operands == ["worker"] ? .node : .all)
+      let line = try await tokens.createJoinCommand(roles: values.operands == ["worker"] ? .node : .all)
       printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
       return 0
     }
   }
 
   private static func hostFlags(_ command: String, operands: String) -> FlagSet {
-    var flags = FlagSet.ofCluster(command, operands: operands)
+    var flags = FlagSet.forClusterCommand(command, operands: operands)
     flags.declare(
       "advertise-addr", .text, help: "IPv4 address that other hosts use to reach this host")
     flags.declare("name", .text, help: "name of this host and its Node (default: the hostname)")

@@ -16,7 +16,7 @@ extension Command {
   private static let tokenCreate = Command(
     "create", summary: "Create a join token and print the keelson join command."
   ) {
-    var flags = FlagSet.ofCluster("keelson token create")
+    var flags = FlagSet.forClusterCommand("keelson token create")
     flags.declare(
       "roles", .text, default: "node",
       help: "roles allowed for hosts that join with this token: \"all\", or a "
@@ -34,19 +34,19 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       let time = values.isGiven("ttl") ? values.duration("ttl") : nil
       guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
-        throw BadFlag("--ttl: must be between 1s and 8760h")
+        throw InvalidFlagError("--ttl: must be between 1s and 8760h")
       }
       let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
       let name = values.givenText("replace")
       var roles = try values.roles()
       if let name {
-        if let host = try await tokens.store().records().allHosts(historyIn: directory)[name] {
+        if let host = try await tokens.makeHostStore().records().allHosts(historyIn: directory)[name] {
           if !values.isGiven("roles") { roles = host.roles }
         } else {
           printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
         }
       }
-      printOutput(try await tokens.joinCommand(roles: roles, ttl: time, replacing: name))
+      printOutput(try await tokens.createJoinCommand(roles: roles, ttl: time, replacing: name))
       return 0
     }
   }
@@ -54,11 +54,11 @@ extension Command {
   private static let tokenList = Command(
     "list", summary: "List join tokens, without their secrets."
   ) {
-    .ofCluster("keelson token list")
+    .forClusterCommand("keelson token list")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop).store()
-        .grants()
+      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
+        .joinGrants()
       let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
         .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
       printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
@@ -69,13 +69,13 @@ extension Command {
   private static let tokenDelete = Command(
     "delete", summary: "Revoke join tokens; hosts that already joined are not affected."
   ) {
-    .ofCluster("keelson token delete", operands: "ID|TOKEN...")
+    .forClusterCommand("keelson token delete", operands: "ID|TOKEN...")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard !values.operands.isEmpty else {
-        throw BadFlag("expected one or more token IDs; run 'keelson token list' to see them")
+        throw InvalidFlagError("expected one or more token IDs; run 'keelson token list' to see them")
       }
-      let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).store()
+      let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
         guard try await store.removeGrant(id: id) else {
           throw CommandError(
@@ -95,32 +95,32 @@ struct JoinTokenIssuer {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  func store() throws -> HostStore {
+  func makeHostStore() throws -> HostStore {
     _ = try plan.requireMembership()
     try plan.requireControlPlane()
     return HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 
   /// Creates a token, and returns the `keelson join` command that uses it.
-  func joinCommand(
+  func createJoinCommand(
     roles: HostRoles, ttl requestedTTL: Duration? = nil, replacing name: String? = nil
   )
     async throws -> String
   {
     let time = requestedTTL ?? .seconds((roles.isServer ? 2 : 24) * 3600)
-    let (store, membership) = (try store(), try plan.requireMembership())
+    let (store, membership) = (try makeHostStore(), try plan.requireMembership())
     let ca = try Certificate(pem: try Files.read(plan.caBundlePath(.storeNodes, in: directory)))
     let token = JoinToken(
       random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: ca.fingerprint)
     let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
-    try await store.closing {
-      var grant = JoinGrant(digest: token.secretDigest, roles: roles, expiry: end)
+    try await store.closingAfter {
+      var grant = JoinTokenGrant(digest: token.secretDigest, roles: roles, expiry: end)
       if let name {
         grant.replaced = .init(
           name: name, uid: try await store.records().allHosts(historyIn: directory)[name]?.uid)
       }
-      try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
-      try await JoinTokenExpiry(directory).update(from: store)
+      try await store.addGrant(grant, id: token.id, seconds: time.components.seconds + 1)
+      try await JoinTokenExpiryFile(directory).update(from: store)
     }
     // The token may be used before the cluster supervisor has opened the port.
     HostFirewall(plan: plan, directory: directory).synchronize(steps: nil)

@@ -52,15 +52,15 @@ extension ClusterPlan {
   }
 
   /// Changes the settings that are not files.
-  mutating func setValues(_ values: [String: String]) {
+  mutating func setSettingValues(_ values: [String: String]) {
     for (key, value) in values.sorted(by: <) {
-      func replace(_ flags: inout [String], prefix: String) {
+      func replaceFlags(_ flags: inout [String], prefix: String) {
         guard key.hasPrefix(bytes: prefix) else { return }
         flags.removeAll { SettingKey.key(ofFlag: $0, prefix: prefix) == key }
         flags += value.split(byte: "\n").map(String.init)
       }
-      replace(&nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
-      replace(&apiServerFlags, prefix: SettingKey.apiServerFlag)
+      replaceFlags(&nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
+      replaceFlags(&apiServerFlags, prefix: SettingKey.apiServerFlag)
       if key == SettingKey.quota { storeQuotaBytes = Int64(value) ?? 0 }
       if key == SettingKey.proxyMode { network.proxyMode = ProxyMode(rawValue: value) }
       if key == SettingKey.overlay { network.overlay = OverlayMode(rawValue: value) ?? .hostRoutes }
@@ -74,7 +74,7 @@ extension ClusterPlan {
   func checkSettings() throws {
     try checkRoutingFamilies()
     if let problem = routingProblems.first { throw problem }
-    if roles.contains(.node) { _ = try ClusterOptions.agentFlags(nodeSettings.agentFlags) }
+    if roles.contains(.node) { _ = try ClusterOptions.validatedAgentFlags(nodeSettings.agentFlags) }
     if roles.contains(.controlPlane) { _ = try APIServerOptions.validated(apiServerFlags) }
   }
 }
@@ -86,17 +86,17 @@ struct HostSettings {
   private var appliedFile: String { directory.pki + "/applied-settings.json" }
 
   func values(in plan: ClusterPlan) throws -> [String: String] {
-    try plan.settingValues.merging(files().mapValues(SettingKey.value(ofFile:))) { $1 }
+    try plan.settingValues.merging(fileContents().mapValues(SettingKey.value(ofFile:))) { $1 }
   }
 
-  func files() throws -> [String: Bytes] {
+  func fileContents() throws -> [String: Bytes] {
     try SettingKey.files.keys.reduce(into: [:]) { files, name in
       let path = "\(directory.path)/\(name)"
       if Files.exists(path) { files[name] = try Files.read(path) }
     }
   }
 
-  func applied() throws -> AppliedSettings {
+  func readAppliedSettings() throws -> AppliedSettings {
     let stored = Files.exists(appliedFile) ? try Files.read(appliedFile) : Bytes()
     return AppliedSettings(try? JSONValue(parsing: stored)) ?? AppliedSettings()
   }
@@ -123,7 +123,7 @@ struct HostSettings {
       switch step {
       case .record(let applied): try record(applied)
       case .write(let changes):
-        plan.setValues(changes)
+        plan.setSettingValues(changes)
         try writeFiles(changes.keys, contents: settings.files.compactMapValues(Base64.decode))
       case .restartComponents: break
       }

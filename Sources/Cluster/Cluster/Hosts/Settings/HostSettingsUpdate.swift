@@ -35,14 +35,14 @@ struct HostSettingsUpdate {
       ?? 0
     var attempt: HostAgentReport.State?
     if records.settings != nil {
-      let (applied, values) = (try local.applied(), try local.values(in: plan))
+      let (applied, values) = (try local.readAppliedSettings(), try local.values(in: plan))
       // Other roles may need a file that this host has not received.
       if applied.isCurrent(rollout.id + "/\(host.roles)", local: values) {
         (report.settingsID, report.state, report.reason) = (rollout.id, .applied, "")
         report.overrides =
-          applied.settings.compare(with: values, inherited: applied.inherited).overrides
+          applied.settings.differences(with: values, inherited: applied.inherited).overrides
       } else if rollout.mayStart(host) {
-        attempt = try await apply(updating: &report)
+        attempt = try await applySettings(updating: &report)
         // The records were out of date. Saving their report could overwrite this host's failure.
         if attempt == nil { return nil }
       }
@@ -56,30 +56,30 @@ struct HostSettingsUpdate {
   private func hasHostCertificates() throws -> Bool {
     try LeafCertificateSpec.all(of: plan, in: directory, withAddOns: false).filter(\.isRevocable)
       .allSatisfy {
-        try PKIDirectory(cluster: directory).certificates($0.name).first?
+        try PKIDirectory(cluster: directory).readCertificates($0.name).first?
           .covers(hostName: LeafCertificateSpec.hostName(ofUID: host.uid)) == true
       }
   }
 
   /// Applies the settings. Returns nil if this host may not apply them yet.
-  private func apply(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
+  private func applySettings(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
   {
     let upLock = try ClusterStart(
-      directory: directory, loop: loop, options: try .none(), steps: StepPrinter()
+      directory: directory, loop: loop, options: try .empty(), steps: StepPrinter()
     )
     .acquireLock()
     guard try ClusterPlan.existing(in: directory) == plan, var settings = try await lockSettings()
     else { return nil }
     let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
       .acquireLock()
-    let (applied, values) = (try local.applied(), try local.values(in: plan))
-    let (changes, overrides) = settings.compare(with: values, inherited: applied.inherited)
+    let (applied, values) = (try local.readAppliedSettings(), try local.values(in: plan))
+    let (changes, overrides) = settings.differences(with: values, inherited: applied.inherited)
     (report.settingsID, report.overrides, report.reason) = (settings.id, overrides, "")
     settings.id += "/\(host.roles)"
     do {
       report.state = .waiting
       if changes[SettingKey.quota] != nil, !plan.members.isEmpty {
-        try await Upgrade(plan: plan, directory: directory, loop: loop).checkMembers()
+        try await HostUpgrade(plan: plan, directory: directory, loop: loop).requireAllMembersServing()
       }
       report.state = .failed
       try await perform(applied.steps(to: settings, local: values), settings)
@@ -87,7 +87,7 @@ struct HostSettingsUpdate {
       logger.info("applied the cluster settings", ["changed": changes.keys.sorted().commaSeparated])
     } catch {
       report.reason =
-        (error as? CommandError)?.message ?? (error as? BadFlag)?.message ?? "\(error)"
+        (error as? CommandError)?.message ?? (error as? InvalidFlagError)?.message ?? "\(error)"
       logger.warn("failed to apply the cluster settings", ["error": report.reason])
     }
     try lock.unlock()
@@ -97,14 +97,14 @@ struct HostSettingsUpdate {
 
   /// Performs the steps, and rolls back to the previous settings if one fails.
   private func perform(_ steps: [AppliedSettings.Step], _ settings: ClusterSettings) async throws {
-    let previousFiles = try local.files()
+    let previousFiles = try local.fileContents()
     var (changed, keys): (ClusterPlan, [String]) = (plan, [])
     do {
       for step in steps {
         switch step {
         case .record(let applied): try local.record(applied)
         case .write(let changes):
-          changed.setValues(changes)
+          changed.setSettingValues(changes)
           try changed.checkSettings()
           keys = Array(changes.keys)
           try local.writeFiles(keys, contents: settings.files.compactMapValues(Base64.decode))
@@ -126,8 +126,8 @@ struct HostSettingsUpdate {
   }
 
   private func restartComponents(of plan: ClusterPlan) async throws {
-    let files = ClusterFiles(directory: directory)
-    let table = try files.write(program: try files.table().program)
+    let files = DerivedClusterFiles(directory: directory)
+    let table = try files.writeAll(program: try files.readProcessTable().program)
     let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     for row in table.rows where row.name != HostMembership.hostAgentName && !row.isAddOn {
       let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
@@ -157,8 +157,8 @@ struct HostSettingsUpdate {
           .lockSettings, [:], plan)[
             "settings"])
     }
-    let store = try store()
-    return try await store.closing { try await store.lockSettings(for: host, keyIn: directory) }
+    let store = try makeHostStore()
+    return try await store.closingAfter { try await store.lockSettings(for: host, keyIn: directory) }
   }
 
   private func save(_ report: HostAgentReport) async throws {
@@ -167,11 +167,11 @@ struct HostSettingsUpdate {
         .report, report.json, plan)
       return
     }
-    let store = try store()
-    try await store.closing { try await store.save(report, of: host) }
+    let store = try makeHostStore()
+    try await store.closingAfter { try await store.save(report, of: host) }
   }
 
-  private func store() throws -> HostStore {
+  private func makeHostStore() throws -> HostStore {
     HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 }

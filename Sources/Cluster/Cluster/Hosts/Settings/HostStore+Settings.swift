@@ -16,7 +16,7 @@ struct SealedSettings: Hashable, Sendable {
 
   init(_ settings: ClusterSettings, keyIn directory: ClusterDirectory) throws {
     id = settings.id
-    sealed = try SymmetricKey.ofControlPlaneHost(in: directory)
+    sealed = try SymmetricKey.requireClusterKey(in: directory)
       .seal(Bytes(settings.json.text()), context: Self.context)
   }
 
@@ -30,7 +30,7 @@ struct SealedSettings: Hashable, Sendable {
 
   func decrypted(in directory: ClusterDirectory) throws -> ClusterSettings {
     guard
-      let text = try SymmetricKey.ofControlPlaneHost(in: directory).open(
+      let text = try SymmetricKey.requireClusterKey(in: directory).open(
         sealed, context: Self.context),
       let settings = ClusterSettings(try? JSONValue(parsing: text))
     else {

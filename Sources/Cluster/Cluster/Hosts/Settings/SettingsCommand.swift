@@ -18,18 +18,18 @@ extension Command {
   private static let settingsShow = Command(
     "show", summary: "Show the settings, and which hosts have applied them."
   ) {
-    .ofCluster("keelson settings show")
+    .forClusterCommand("keelson settings show")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       let session = try SettingsSession(plan: plan, directory: directory, loop: loop)
-      return try session.show(try await session.store.records())
+      return try session.printStatus(try await session.store.records())
     }
   }
 
   private static let settingsSet = Command(
     "set", summary: "Change settings, and wait until the hosts have applied them."
   ) {
-    var flags = FlagSet.ofSettings("set")
+    var flags = FlagSet.forSettingsCommand("set")
     flags.declare(
       "agent-flag", .repeated, help: "flag for every node agent, as NAME=VALUE; can be repeated")
     flags.declare(
@@ -49,43 +49,43 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       let (changes, files) = try requestedSettings(values)
       guard !changes.isEmpty else {
-        throw BadFlag("expected at least one setting; see 'keelson settings set --help'")
+        throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
       }
       return try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .update(changes, files: files, waits: !values.boolean("no-wait"))
+        .updateSettings(changes, files: files, waits: !values.boolean("no-wait"))
     }
   }
 
   private static let settingsUnset = Command(
     "unset", summary: "Return settings to their defaults on all hosts."
   ) {
-    .ofSettings("unset", operands: "SETTING...")
+    .forSettingsCommand("unset", operands: "SETTING...")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard !values.operands.isEmpty else {
-        throw BadFlag("expected one or more settings, as 'keelson settings' lists them")
+        throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
       }
       let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
       return try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .update(changes, files: [:], waits: !values.boolean("no-wait"))
+        .updateSettings(changes, files: [:], waits: !values.boolean("no-wait"))
     }
   }
 
   private static let settingsRetry = Command(
     "retry", summary: "Continue an update that has stopped because a host failed."
   ) {
-    .ofSettings("retry")
+    .forSettingsCommand("retry")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .update([:], files: [:], waits: !values.boolean("no-wait"))
+        .updateSettings([:], files: [:], waits: !values.boolean("no-wait"))
     }
   }
 }
 
 extension FlagSet {
-  fileprivate static func ofSettings(_ verb: String, operands: String = "") -> FlagSet {
-    var flags = FlagSet.ofCluster("keelson settings " + verb, operands: operands)
+  fileprivate static func forSettingsCommand(_ verb: String, operands: String = "") -> FlagSet {
+    var flags = FlagSet.forClusterCommand("keelson settings " + verb, operands: operands)
     flags.declare("no-wait", .boolean, help: "do not wait for the hosts to apply the settings")
     return flags
   }
@@ -93,21 +93,21 @@ extension FlagSet {
 
 /// Validates the flags of `settings set`, and returns the values and the files by key.
 private func requestedSettings(_ values: FlagValues) throws -> ([String: String], [String: Bytes]) {
-  let agent = try ClusterOptions.agentFlags(values.repeated("agent-flag"))
-  let server = try APIServerOptions.flags(values) ?? []
+  let agent = try ClusterOptions.validatedAgentFlags(values.repeatedValues("agent-flag"))
+  let server = try APIServerOptions.parseFlags(values) ?? []
   guard !(agent + server).contains(where: { $0.contains(byte: "\n") }) else {
-    throw BadFlag("the value of a flag must not contain a line break")
+    throw InvalidFlagError("the value of a flag must not contain a line break")
   }
   var changes = SettingKey.values(ofFlags: agent, prefix: SettingKey.agentFlag)
     .merging(SettingKey.values(ofFlags: server, prefix: SettingKey.apiServerFlag)) { $1 }
   for name in ["node-labels", "register-with-taints"]
   where changes[SettingKey.agentFlag + name] != nil {
-    throw BadFlag("--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
+    throw InvalidFlagError("--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
   }
   guard changes[SettingKey.agentFlag + "node-external-ip"] == nil else {
-    throw BadFlag("--agent-flag: use 'keelson up --external-address' on each host instead")
+    throw InvalidFlagError("--agent-flag: use 'keelson up --external-address' on each host instead")
   }
-  if let quota = try ClusterOptions.quota(values) { changes[SettingKey.quota] = "\(quota)" }
+  if let quota = try ClusterOptions.quotaBytes(values) { changes[SettingKey.quota] = "\(quota)" }
   if values.isGiven("proxy-mode") {
     changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
   }
@@ -124,7 +124,7 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
     let path = values.text(flag)
     do {
       guard try Files.status(path).size <= 256 << 10 else {
-        throw BadFlag("the file is larger than 256 KiB")
+        throw InvalidFlagError("the file is larger than 256 KiB")
       }
       let contents = try Files.read(path)
       if key == SettingKey.registries {
@@ -134,7 +134,7 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
       }
       (files[key], changes[key]) = (contents, SettingKey.value(ofFile: contents))
     } catch {
-      throw BadFlag("--\(flag) \(path): \((error as? BadFlag)?.message ?? "\(error)")")
+      throw InvalidFlagError("--\(flag) \(path): \((error as? InvalidFlagError)?.message ?? "\(error)")")
     }
   }
   return (changes, files)
@@ -161,7 +161,7 @@ private struct SettingsSession {
     store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 
-  func update(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws
+  func updateSettings(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws
     -> Int32
   {
     let local = try HostSettings(directory: directory).values(in: plan)
@@ -171,20 +171,20 @@ private struct SettingsSession {
         guard
           !value.isEmpty || SettingKey.withDefaultValue.contains(key)
             || (settings.values[key] ?? local[key]) != nil
-        else { throw BadFlag("the setting \"\(key)\" is not set; see 'keelson settings'") }
+        else { throw InvalidFlagError("the setting \"\(key)\" is not set; see 'keelson settings'") }
         settings.set(key, to: value, local: local[key])
         settings.files[key] = files[key].map { Base64.encode($0) }
       }
       // Flags that are valid on their own may conflict with each other.
       var changed = plan
-      changed.setValues(settings.values)
+      changed.setSettingValues(settings.values)
       try changed.checkSettings()
     }
     guard waits else {
       printOutput("Saved the settings. To follow the progress, run 'keelson settings'.")
       return 0
     }
-    return try show(try await awaitHosts())
+    return try printStatus(try await awaitHosts())
   }
 
   /// Throws if the change would disconnect a host that keeps the old overlay, or that has no route
@@ -241,7 +241,7 @@ private struct SettingsSession {
   }
 
   /// Prints the settings and the hosts, and returns 1 if a host has failed.
-  func show(_ records: ClusterRecords) throws -> Int32 {
+  func printStatus(_ records: ClusterRecords) throws -> Int32 {
     guard let settings = try records.settings?.decrypted(in: directory) else {
       printOutput(
         "No setting was changed for all hosts. To change one, run 'keelson settings set'.")
@@ -255,7 +255,7 @@ private struct SettingsSession {
     }
     printOutput(TextTable.kubectl.text([["SETTING", "VALUE"]] + rows))
     let rollout = records.settingsRollout
-    let hosts = records.hostList.hosts.map { [$0.name] + Self.cells(rollout.state(of: $0)) }
+    let hosts = records.hostList.hosts.map { [$0.name] + Self.tableCells(rollout.state(of: $0)) }
     printOutput(TextTable.kubectl.text([["HOST", "STATE", "DETAILS"]] + hosts), terminator: "")
     guard let failed = rollout.failedHost else { return 0 }
     throw CommandError(
@@ -263,7 +263,7 @@ private struct SettingsSession {
       advice: "change or unset the setting, or fix that host and run 'keelson settings retry'")
   }
 
-  private static func cells(_ state: SettingsRollout.State) -> [String] {
+  private static func tableCells(_ state: SettingsRollout.State) -> [String] {
     switch state {
     case .applied(let overrides):
       ["Applied", overrides.isEmpty ? "-" : "keeps its own " + overrides.commaSeparated]

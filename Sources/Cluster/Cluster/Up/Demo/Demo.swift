@@ -15,7 +15,7 @@ import StoreClient
 
 /// A demo on a running cluster. It creates, scales and updates a Deployment, and then shows
 /// recovery from the loss of a pod, the active scheduler and the store's leader.
-struct Demo {
+struct ClusterDemo {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -39,20 +39,20 @@ struct Demo {
 
   func run() async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
-    let access = ObjectAccess(client: client)
+    let access = DirectObjectClient(client: client)
     var timings = Timings()
     try await awaitReadyNodes(access)
     if runtime == .containers { try buildImage() }
-    try await create(access, &timings)
-    try await scale(access, &timings)
-    try await rollingUpdate(access, &timings)
+    try await createDeployment(access, &timings)
+    try await scaleDeployment(access, &timings)
+    try await performRollingUpdate(access, &timings)
     try await replacePod(access, &timings)
     try await killScheduler(access, &timings)
     timings += try await LeaderFailoverDemo(
       plan: plan, directory: directory, loop: loop, steps: steps
     ).run()
     await client.close()
-    steps.heading("Timings:")
+    steps.printHeading("Timings:")
     printOutput(TextTable.indented.text(timings.rows), terminator: "")
   }
 
@@ -66,7 +66,7 @@ struct Demo {
     static func += (left: inout Timings, right: Timings) { left.rows += right.rows }
   }
 
-  private func awaitReadyNodes(_ access: ObjectAccess) async throws {
+  private func awaitReadyNodes(_ access: DirectObjectClient) async throws {
     try await loop.pollUntil(within: Self.failoverTimeout) {
       CommandError(
         "timed out waiting for the nodes to become Ready",
@@ -76,60 +76,60 @@ struct Demo {
       let ready = nodes.filter { $0.node?.isReady == true }.map(\.meta.name)
       return plan.nodes.allSatisfy(ready.contains) ? true : nil
     }
-    steps.done("nodes", "Ready: \(plan.nodes.joined(separator: ", "))")
+    steps.printStep("nodes", "Ready: \(plan.nodes.joined(separator: ", "))")
   }
 
   // MARK: - A Deployment
 
   private func buildImage() throws(ImageError) {
     let (name, programs) = (DemoManifest.image, DemoManifest.programs)
-    try ImageDirectory(directory.images).build(ImageReference(name), fromHost: programs)
-    steps.done("image", "\(name), built from this host's \(programs.joined(separator: " and "))")
+    try ImageDirectory(directory.images).buildImage(ImageReference(name), fromHost: programs)
+    steps.printStep("image", "\(name), built from this host's \(programs.joined(separator: " and "))")
   }
 
   private func manifest(replicas: Int, version: Int) -> DemoManifest {
     DemoManifest(runtime: runtime, replicas: replicas, version: version)
   }
 
-  private func create(_ access: ObjectAccess, _ timings: inout Timings) async throws {
-    steps.heading("Applying a Deployment:\n\n\(manifest(replicas: 4, version: 1).text)")
+  private func createDeployment(_ access: DirectObjectClient, _ timings: inout Timings) async throws {
+    steps.printHeading("Applying a Deployment:\n\n\(manifest(replicas: 4, version: 1).text)")
     let elapsed = try await apply(manifest(replicas: 4, version: 1), access)
     timings.add("Deployment of 4 pods, from apply to ready", elapsed)
     try await showPods(access)
   }
 
-  private func scale(_ access: ObjectAccess, _ timings: inout Timings) async throws {
-    steps.heading("Scaling the Deployment to 8 replicas:")
+  private func scaleDeployment(_ access: DirectObjectClient, _ timings: inout Timings) async throws {
+    steps.printHeading("Scaling the Deployment to 8 replicas:")
     let elapsed = try await apply(manifest(replicas: 8, version: 1), access)
     timings.add("scaled from 4 pods to 8", elapsed)
     try await showPods(access)
   }
 
-  private func rollingUpdate(_ access: ObjectAccess, _ timings: inout Timings) async throws {
-    steps.heading("Rolling out version 2, a quarter of the pods at a time:")
+  private func performRollingUpdate(_ access: DirectObjectClient, _ timings: inout Timings) async throws {
+    steps.printHeading("Rolling out version 2, a quarter of the pods at a time:")
     let elapsed = try await apply(manifest(replicas: 8, version: 2), access)
     timings.add("rolling update of 8 pods", elapsed)
     try await showPods(access)
   }
 
   /// Applies the manifest and waits until the rollout is complete.
-  private func apply(_ manifest: DemoManifest, _ access: ObjectAccess) async throws -> Duration {
+  private func apply(_ manifest: DemoManifest, _ access: DirectObjectClient) async throws -> Duration {
     let startTime = Machine.now()
     var reader = ManifestReader()
-    reader.read(Bytes(manifest.text), file: "demo.yaml")
+    reader.readManifests(Bytes(manifest.text), file: "demo.yaml")
     precondition(reader.problems.isEmpty, "the demo's own manifest is good")
     try await ManifestApplier(access: access).run(reader.manifests) { manifest, outcome in
-      steps.done("apply", "\(manifest.kind.printedName)/\(manifest.name) \(outcome.rawValue)")
+      steps.printStep("apply", "\(manifest.kind.printedName)/\(manifest.name) \(outcome.rawValue)")
     }
     try await awaitRollout(manifest, access)
     let elapsed = Machine.now() - startTime
-    steps.done("rollout", "\(manifest.replicas) pods are ready after \(formatSeconds(elapsed)) s")
+    steps.printStep("rollout", "\(manifest.replicas) pods are ready after \(formatSeconds(elapsed)) s")
     return elapsed
   }
 
   /// Waits until the rollout is complete, as defined by `kubectl rollout status`, and the old pods
   /// are deleted.
-  private func awaitRollout(_ manifest: DemoManifest, _ access: ObjectAccess) async throws {
+  private func awaitRollout(_ manifest: DemoManifest, _ access: DirectObjectClient) async throws {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
     try await loop.pollUntil(within: Self.timeout) {
       CommandError(
@@ -147,12 +147,12 @@ struct Demo {
     }
   }
 
-  private func pods(_ access: ObjectAccess) async throws -> [StoredObject] {
+  private func pods(_ access: DirectObjectClient) async throws -> [StoredObject] {
     try await access.list(.pod, in: "default").objects
       .filter { $0.meta.labels["app"] == DemoManifest.name }
   }
 
-  private func showPods(_ access: ObjectAccess) async throws {
+  private func showPods(_ access: DirectObjectClient) async throws {
     let table = ObjectTable(.pod)
     let now = Machine.wallTime()
     var rows = [table.columns.map { $0.name.uppercased() }]
@@ -163,8 +163,8 @@ struct Demo {
 
   // MARK: - A deleted pod
 
-  private func replacePod(_ access: ObjectAccess, _ timings: inout Timings) async throws {
-    steps.heading("Deleting a pod:")
+  private func replacePod(_ access: DirectObjectClient, _ timings: inout Timings) async throws {
+    steps.printHeading("Deleting a pod:")
     let (victim, before, startTime) = try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out trying to delete a pod of the demo Deployment",
@@ -173,14 +173,14 @@ struct Demo {
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
       let startTime = Machine.now()
-      var context = ObjectAccess.context()
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try access.registry.transaction(
         for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
         in: ClusterView([victim]), context: &context)
       // The commit fails if the pod's status has changed since the list.
       return try await access.commit(transaction) ? (victim, before, startTime) : nil
     }
-    steps.done("delete", "pod \(victim.meta.name)")
+    steps.printStep("delete", "pod \(victim.meta.name)")
     let known = Set(before.map(\.meta.uid))
     let next = try await loop.pollUntil(within: Self.timeout) {
       CommandError(
@@ -190,7 +190,7 @@ struct Demo {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
     }
     let elapsed = Machine.now() - startTime
-    steps.done(
+    steps.printStep(
       "pod \(next.meta.name)",
       "replacement is ready on \(next.pod?.node ?? "") after \(formatSeconds(elapsed)) s")
     timings.add("deleted pod replaced", elapsed)
@@ -198,8 +198,8 @@ struct Demo {
 
   // MARK: - A lost scheduler
 
-  private func killScheduler(_ access: ObjectAccess, _ timings: inout Timings) async throws {
-    steps.heading("Killing the active scheduler and scaling to 10 replicas:")
+  private func killScheduler(_ access: DirectObjectClient, _ timings: inout Timings) async throws {
+    steps.printHeading("Killing the active scheduler and scaling to 10 replicas:")
     let processes = try ClusterProcesses(directory: directory)
     let schedulers = plan.components.filter { $0.role == .scheduler }
     let active = try await loop.pollUntil(within: Self.failoverTimeout) {
@@ -207,10 +207,10 @@ struct Demo {
         "timed out waiting for a scheduler to be elected leader",
         advice: "run 'keelson status' for details")
     } _: { () -> (name: String, process: ProcessStatus)? in
-      let elections = try await Elections.read(access.client)
+      let elections = try await LeaderElections.read(access.client)
       for component in schedulers {
         guard let process = try processes.process(component.name) else { continue }
-        if elections.ledReconcilers(component, process).contains("scheduler") {
+        if elections.reconcilersLedBy(component, process).contains("scheduler") {
           return (component.name, process)
         }
       }
@@ -218,11 +218,11 @@ struct Demo {
     }
     try processes.signal(active.process, .kill)
     let killed = Machine.now()
-    steps.done("kill -9 \(active.process.pid)", "\(active.name), the leader")
+    steps.printStep("kill -9 \(active.process.pid)", "\(active.name), the leader")
     _ = try await apply(manifest(replicas: 10, version: 2), access)
     let elapsed = Machine.now() - killed
-    let elections = try await Elections.read(access.client)
-    steps.done(
+    let elections = try await LeaderElections.read(access.client)
+    steps.printStep(
       "scheduler",
       "\(elections.leader(of: "scheduler") ?? "none") became the leader after the "
         + "previous leader's lease expired")

@@ -12,10 +12,10 @@ struct LeaderFailoverDemo {
   let loop: EventLoop
   let steps: StepPrinter
 
-  func run() async throws -> Demo.Timings {
-    var times = Demo.Timings()
+  func run() async throws -> ClusterDemo.Timings {
+    var times = ClusterDemo.Timings()
     guard plan.members.count >= 3 else { return times }
-    steps.heading("Killing the store's leader during writes:")
+    steps.printHeading("Killing the store's leader during writes:")
     let view = try await ClusterStatus.read(plan, directory: directory, loop: loop)
     guard let leader = view.leader, let process = leader.process else {
       throw CommandError(
@@ -24,17 +24,17 @@ struct LeaderFailoverDemo {
     }
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
-    var writes = Writes()
+    var writes = WriteSequence()
     try await writes.run(client, until: 20)
     try ClusterProcesses(directory: directory).signal(process, .kill)
     let killed = Machine.now()
-    steps.done("kill -9 \(process.pid)", "member \(leader.plan.name), the leader")
+    steps.printStep("kill -9 \(process.pid)", "member \(leader.plan.name), the leader")
     try await writes.run(client, until: writes.acknowledged + 20)
-    let gap = (writes.firstAfter(killed) ?? Machine.now()) - killed
-    steps.done(
+    let gap = (writes.firstWriteTimeAfter(killed) ?? Machine.now()) - killed
+    steps.printStep(
       "writes", "resumed after \(formatSeconds(gap)) s; \(writes.acknowledged) acknowledged")
-    try await writes.check(client)
-    steps.done("reads", "no acknowledged write was lost")
+    try await writes.verifyWrites(client)
+    steps.printStep("reads", "no acknowledged write was lost")
     await client.close()
     try await awaitMember(leader.plan)
     times.add("writes resumed after the store's leader was killed", gap)
@@ -43,7 +43,7 @@ struct LeaderFailoverDemo {
   }
 
   /// A sequence of numbered writes.
-  private struct Writes {
+  private struct WriteSequence {
     private(set) var acknowledged = 0
     private var times: [Instant] = []
     private static let prefix = "/demo/"
@@ -69,9 +69,9 @@ struct LeaderFailoverDemo {
       }
     }
 
-    func firstAfter(_ moment: Instant) -> Instant? { times.first { $0 > moment } }
+    func firstWriteTimeAfter(_ moment: Instant) -> Instant? { times.first { $0 > moment } }
 
-    func check(_ client: StoreClient) async throws {
+    func verifyWrites(_ client: StoreClient) async throws {
       for number in 0..<acknowledged {
         let stored = try await client.get(Bytes("\(Self.prefix)\(number)"))
         guard stored?.value == Bytes("\(number)") else {
@@ -86,14 +86,14 @@ struct LeaderFailoverDemo {
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client(
       [member.clientURL], timeout: .seconds(1))
-    try await loop.pollUntil(within: Demo.timeout) {
+    try await loop.pollUntil(within: ClusterDemo.timeout) {
       CommandError(
         "timed out waiting for store member \(member.name) to restart",
-        advice: "see \(directory.log(of: member.name))")
+        advice: "see \(directory.logFile(of: member.name))")
     } _: {
       ((try? await client.status().leader) ?? 0) != 0 ? true : nil
     }
     await client.close()
-    steps.done("member \(member.name)", "restarted by the cluster supervisor")
+    steps.printStep("member \(member.name)", "restarted by the cluster supervisor")
   }
 }

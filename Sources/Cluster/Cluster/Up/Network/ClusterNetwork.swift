@@ -14,13 +14,13 @@ struct ClusterNetwork {
   let hostAddress: IPv4Address
   let nodeRanges: [IPRange]
   /// The network namespaces, with the host's first. Empty for a cluster without nodes.
-  let sites: [Site]
+  let sites: [NamespaceSite]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
   private let directory: ClusterDirectory
 
   /// One network namespace, with its proxy and DNS server. Both use the identity of its first node.
-  struct Site {
+  struct NamespaceSite {
     /// The index of its first node among the cluster's nodes.
     let index: Int
     let nodes: [String]
@@ -57,19 +57,19 @@ struct ClusterNetwork {
     if let membership = plan.membership {
       (bridge, hostAddress) = (nil, membership.host.address)
       sites = plan.nodes.map {
-        Site(
+        NamespaceSite(
           index: 0, nodes: [$0], addresses: membership.addresses, namespace: nil, isExposed: true)
       }
       return
     }
     let layout = BridgeLayout(ranges: nodeRanges, owner: directory.path)
     let hostNodes = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
-    let host = Site(
+    let host = NamespaceSite(
       index: 0, nodes: hostNodes, addresses: layout.addresses(ofNode: 0), namespace: nil)
     let additional = plan.nodes.enumerated().dropFirst(hostNodes.count).map { index, node in
-      Site(
+      NamespaceSite(
         index: index, nodes: [node], addresses: layout.addresses(ofNode: index),
-        namespace: directory.namespace(of: node))
+        namespace: directory.networkNamespaceFile(of: node))
     }
     guard let address = host.address.ipv4 else { preconditionFailure("IPv4 comes first") }
     (bridge, hostAddress) = (NodeBridge(layout), address)
@@ -84,17 +84,17 @@ struct ClusterNetwork {
       + "pods \(podRanges.commaList), Services \(serviceRanges.commaList), DNS \(nameServer)"
   }
 
-  private var hostNetwork: NodeNetwork {
-    NodeNetwork(
+  private var hostNetwork: NodeNetworkSettings {
+    NodeNetworkSettings(
       nodeAddress: .v4(hostAddress), clusterRange: podRanges[0], serviceRange: serviceRanges[0])
   }
 
-  func site(of node: String) -> Site? { sites.first { $0.nodes.contains(node) } }
+  func site(of node: String) -> NamespaceSite? { sites.first { $0.nodes.contains(node) } }
 
   /// Returns whether any part of the network exists in the kernel, which is true from `create`
   /// until `remove` or a reboot.
   func exists() throws -> Bool {
-    try Mounts.isMountPoint(directory.hostNamespace) || bridge?.owner() == .thisCluster
+    try Mounts.isMountPoint(directory.hostNamespace) || bridge?.lookUpOwner() == .thisCluster
   }
 
   /// Creates the missing parts of the network.
@@ -115,23 +115,23 @@ struct ClusterNetwork {
   /// Stops haproxy and BIRD in each network namespace. The proxies must have exited.
   private func stopDaemons() throws {
     for namespacePath in sites.compactMap(\.namespace) where Mounts.isMountPoint(namespacePath) {
-      try Namespaces.within(network: namespacePath, IngressServer.remove)
-      try Namespaces.within(network: namespacePath) { Result(catching: BGPSpeaker.remove) }.get()
+      try Namespaces.withNamespace(network: namespacePath, IngressServer.removeHAProxy)
+      try Namespaces.withNamespace(network: namespacePath) { Result(catching: BGPSpeaker.stopAndRemoveFiles) }.get()
     }
     // Another cluster may have taken over the host's network since this one ran.
-    if try bridge == nil || exists() && bridge?.owner() != .anotherCluster {
-      try IngressServer.remove()
-      try BGPSpeaker.remove()
+    if try bridge == nil || exists() && bridge?.lookUpOwner() != .anotherCluster {
+      try IngressServer.removeHAProxy()
+      try BGPSpeaker.stopAndRemoveFiles()
     }
   }
 
   /// Removes the network and everything that its proxies created. The proxies must have exited.
   func remove() throws {
     try stopDaemons()
-    guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
-    if try exists(), try bridge.owner() != .anotherCluster {
+    guard let bridge else { return sites.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState() }
+    if try exists(), try bridge.lookUpOwner() != .anotherCluster {
       // The rules and routes of the other sites are deleted with their namespaces.
-      try ProxyKernel.remove()
+      try ProxyKernelWriter.removeAllKernelState()
       for site in sites.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
     }

@@ -5,16 +5,16 @@ import NodeAgentCore
 
 /// The cluster's address ranges. Each list has one range for each IP family, IPv4 first.
 extension ClusterPlan {
-  var clusterRanges: [IPRange] { Self.list(nodeSettings.clusterRange, network.ipv6?.clusterRange) }
+  var clusterRanges: [IPRange] { Self.dualStackRanges(nodeSettings.clusterRange, network.ipv6?.clusterRange) }
 
   /// The ranges from which the API allocates cluster IPs.
   var serviceRanges: [IPRange] {
-    Self.list(NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
+    Self.dualStackRanges(NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
   }
 
   var nodeRanges: [IPRange] {
-    guard let membership else { return Self.list(network.nodeRange, network.ipv6?.nodeRange) }
-    return Self.list(membership.hostNetwork, membership.ipv6?.network)
+    guard let membership else { return Self.dualStackRanges(network.nodeRange, network.ipv6?.nodeRange) }
+    return Self.dualStackRanges(membership.hostNetwork, membership.ipv6?.network)
   }
 
   /// Returns the addresses of the pods of this host's node number `index`.
@@ -25,18 +25,18 @@ extension ClusterPlan {
 
   /// Returns a message if the ranges overlap each other or a network of this host, and nil
   /// otherwise.
-  func overlapOnThisHost() throws(Errno) -> String? {
+  func rangeOverlapMessage() throws(Errno) -> String? {
     var kernel = try NetlinkSocket(.route)
     for (pods, services) in zip(clusterRanges, serviceRanges) {
       let nodes = membership == nil ? nodeRanges.first(of: pods.family) : nil
-      let conflict = RangePlan(pods: pods, services: services, nodes: nodes)
+      let conflict = ClusterIPRanges(pods: pods, services: services, nodes: nodes)
         .overlapError(hostNetworks: try kernel.attachedNetworks(pods.family))
       if let conflict { return conflict }
     }
     return nil
   }
 
-  private static func list(_ ipv4: IPv4Range, _ ipv6: IPRange?) -> [IPRange] {
+  private static func dualStackRanges(_ ipv4: IPv4Range, _ ipv6: IPRange?) -> [IPRange] {
     [IPRange(ipv4), ipv6].compactMap(\.self)
   }
 }

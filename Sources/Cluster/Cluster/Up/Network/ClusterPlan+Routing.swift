@@ -6,8 +6,8 @@ import NodeNetworkCore
 
 extension ClusterPlan {
   /// Throws if the overlay or a BGP peer does not fit the cluster's IP families.
-  func checkRoutingFamilies() throws(BadFlag) {
-    try ProxyFlags.check(
+  func checkRoutingFamilies() throws(InvalidFlagError) {
+    try ProxyFlags.validateIPFamilies(
       network.overlay, network.bgp, families: network.ipv6 == nil ? [.v4] : [.v4, .v6])
   }
 
@@ -15,7 +15,7 @@ extension ClusterPlan {
   var routingProblems: [CommandError] {
     guard !nodes.isEmpty else { return [] }
     var problems: [CommandError] = []
-    if let failure = ProxyKernel.missingSupport(for: network.overlay) {
+    if let failure = ProxyKernelWriter.checkKernelSupport(for: network.overlay) {
       problems.append(CommandError(failure.description))
     }
     if network.bgp.isEnabled, !BGPSpeaker.isInstalled {

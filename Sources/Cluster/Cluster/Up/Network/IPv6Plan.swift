@@ -5,10 +5,10 @@ import ClusterCore
 /// resemble the IPv4 defaults.
 struct IPv6Plan: Hashable, JSONRecord {
   /// The pod range. Each node gets a /64 of it.
-  var clusterRange = range(0x244, prefixLength: 56)
-  var nodeRange = range(0x243, prefixLength: 64)
+  var clusterRange = defaultRange(0x244, prefixLength: 56)
+  var nodeRange = defaultRange(0x243, prefixLength: 64)
 
-  static let serviceRange = range(0x96, prefixLength: 112)
+  static let serviceRange = defaultRange(0x96, prefixLength: 112)
 
   static let jsonDefaults = IPv6Plan()
   static let jsonMembers: Members = [
@@ -17,7 +17,7 @@ struct IPv6Plan: Hashable, JSONRecord {
   ]
 
   /// Returns fd00:10:`group`::/`prefixLength`.
-  private static func range(_ group: UInt128, prefixLength: UInt8) -> IPRange {
+  private static func defaultRange(_ group: UInt128, prefixLength: UInt8) -> IPRange {
     IPRange(IPAddress(.v6, bits: 0xFD00_0010 << 96 | group << 80), prefixLength: prefixLength)
   }
 }

@@ -24,7 +24,7 @@ struct IngressOption {
         + "edge=true (default: keep the current setting; off for a new cluster)")
   }
 
-  init?(_ values: FlagValues) throws(BadFlag) {
+  init?(_ values: FlagValues) throws(InvalidFlagError) {
     guard values.isGiven("ingress") else { return nil }
     let text = values.text("ingress")
     let expectation =
@@ -35,19 +35,19 @@ struct IngressOption {
     default:
       // A bare word is a valid selector, but is more likely a mistake such as "true" or a node
       // name.
-      guard text.contains(where: "=(!/".contains) else { throw BadFlag(expectation) }
+      guard text.contains(where: "=(!/".contains) else { throw InvalidFlagError(expectation) }
       do { _ = try LabelSelector(parsing: text) } catch {
-        throw BadFlag("\(expectation): \(error)")
+        throw InvalidFlagError("\(expectation): \(error)")
       }
       selector = text
     }
   }
 
   func apply(in store: StoreAccess, steps: StepPrinter) async throws {
-    let access = ObjectAccess(client: try store.client())
-    let view = try await access.view(of: [], below: [IngressClasses.kind.collection.prefix])
-    if let intent = try intent(in: view) {
-      var context = ObjectAccess.context()
+    let access = DirectObjectClient(client: try store.client())
+    let view = try await access.readView(of: [], below: [IngressClasses.kind.collection.prefix])
+    if let intent = try ingressClassIntent(in: view) {
+      var context = DirectObjectClient.makePlanContext()
       let transaction = try access.registry.transaction(
         for: Step([intent]), in: view, context: &context)
       guard try await access.commit(transaction) else {
@@ -57,16 +57,16 @@ struct IngressOption {
       }
     }
     await access.client.close()
-    guard let selector else { return steps.done("ingress", "off") }
+    guard let selector else { return steps.printStep("ingress", "off") }
     let annotations: JSONValue = [IngressClasses.nodeSelector: .string(selector)]
     let sample = JSONObject([.init(name: "metadata", value: ["annotations": annotations])])
     if let warning = IngressClasses.warning(for: sample) { printError("Warning: \(warning)") }
     let nodes = selector.isEmpty ? "every node" : "the nodes with \(selector)"
-    steps.done(
+    steps.printStep(
       "ingress", "IngressClass \(Self.key.name), on \(nodes); requires the haproxy package")
   }
 
-  private func intent(in view: ClusterView) throws -> Intent? {
+  private func ingressClassIntent(in view: ClusterView) throws -> WriteIntent? {
     let existing = view[Self.key]
     guard existing.map(IngressClasses.isKeelsonClass) != false else {
       throw CommandError(
@@ -76,10 +76,10 @@ struct IngressOption {
     }
     guard let selector else { return existing.map { .delete($0, DeleteOptions()) } }
     var json = existing?.json ?? JSONObject()
-    json.edit("spec") { $0["controller"] = .string(IngressClasses.controller) }
-    json.edit("metadata") { metadata in
+    json.editMember("spec") { $0["controller"] = .string(IngressClasses.controller) }
+    json.editMember("metadata") { metadata in
       metadata["name"] = .string(Self.key.name)
-      metadata.edit("annotations") {
+      metadata.editMember("annotations") {
         $0[IngressClasses.nodeSelector] = .string(selector)
         // Another controller may be serving the Ingresses that name no class.
         if view.objects(IngressClasses.kind).isEmpty {

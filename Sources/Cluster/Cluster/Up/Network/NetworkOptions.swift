@@ -33,7 +33,7 @@ struct NetworkOptions {
     flags.declareStubDomains()
   }
 
-  init(_ values: FlagValues) throws(BadFlag) {
+  init(_ values: FlagValues) throws(InvalidFlagError) {
     let proxy = ProxyFlags(values: values)
     overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
     bgp = try BGPFlags(values)
@@ -79,23 +79,23 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func stubDomains() throws(BadFlag) -> [String]? {
+  func stubDomains() throws(InvalidFlagError) -> [String]? {
     guard isGiven("dns-stub-domain") else { return nil }
-    let texts = list("dns-stub-domain").filter { !$0.isEmpty }
-    return try StubDomain.all(texts, flag: "dns-stub-domain").map(\.description)
+    let texts = listValue("dns-stub-domain").filter { !$0.isEmpty }
+    return try StubDomain.parseAll(texts, flag: "dns-stub-domain").map(\.description)
   }
 
-  func externalAddress() throws(BadFlag) -> IPv4Address?? {
+  func externalAddress() throws(InvalidFlagError) -> IPv4Address?? {
     guard isGiven("external-address") else { return nil }
     if text("external-address") == "none" { return .some(nil) }
     guard let address = IPv4Address(text("external-address")), IPAddress.v4(address).isUnicast
     else {
-      throw BadFlag("--external-address: expected a unicast IPv4 address, or \"none\"")
+      throw InvalidFlagError("--external-address: expected a unicast IPv4 address, or \"none\"")
     }
     return address
   }
 
-  func addsFirewallRules() throws(BadFlag) -> Bool? {
+  func addsFirewallRules() throws(InvalidFlagError) -> Bool? {
     isGiven("firewall-rules") ? try isOn("firewall-rules") : nil
   }
 }

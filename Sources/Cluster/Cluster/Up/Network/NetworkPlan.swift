@@ -50,7 +50,7 @@ struct NetworkPlan: Hashable, Sendable {
       let texts = stored["peers"]?.array ?? []
       bgp.peers = texts.compactMap { $0.string.flatMap { BGPPeer($0) } }
       guard bgp.peers.count == texts.count,
-        let number = stored["as"]?.int64.flatMap({ BGPSettings.asNumber("\($0)") })
+        let number = stored["as"]?.int64.flatMap({ BGPSettings.parseASNumber("\($0)") })
       else { return nil }
       bgp.asNumber = number
     }

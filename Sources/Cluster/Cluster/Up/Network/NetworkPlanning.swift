@@ -9,7 +9,7 @@ import NodeNetworkCore
 
 /// Decides whether a cluster gets a network, and creates it. A cluster that cannot have one still
 /// starts, with all its nodes in the host's namespace.
-struct NetworkPlanning {
+struct NetworkPlanner {
   let directory: ClusterDirectory
   let options: ClusterOptions
   let earlier: ClusterPlan?
@@ -57,14 +57,14 @@ struct NetworkPlanning {
   private func createNetwork(_ plan: ClusterPlan) throws(HostFailure) {
     let network = ClusterNetwork(plan, directory: directory)
     try network.create()
-    steps.done("network", network.summary)
+    steps.printStep("network", network.summary)
   }
 
   private func continueWithoutNetwork(
     _ plan: ClusterPlan, because reason: String, _ record: (ClusterPlan) throws -> Void
   ) throws {
     try record(plan)
-    steps.done("network", "none (Services and DNS are disabled): \(reason)")
+    steps.printStep("network", "none (Services and DNS are disabled): \(reason)")
   }
 
   private func checkChanges(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
@@ -83,7 +83,7 @@ struct NetworkPlanning {
   /// Throws if this host does not support the proxy's settings, so that the proxy would fail.
   private func checkProxySettings(of plan: ClusterPlan) throws {
     if let problem = plan.routingProblems.first { throw problem }
-    guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
+    guard plan.network.proxyMode == .ipvs, !ProxyKernelWriter.hasIPVS else { return }
     throw CommandError(
       "cannot use the ipvs proxy mode: the kernel has no IPVS support",
       advice: "run modprobe ip_vs, or use 'keelson up --proxy-mode nftables'")
@@ -96,34 +96,34 @@ struct NetworkPlanning {
     if let blocker = NodeDirectory(directory.path).containerSupportError() {
       return blocker.message
     }
-    guard ClusterCommands.nsenter != nil else { return "requires nsenter (package util-linux)" }
+    guard ClusterCommandLines.nsenter != nil else { return "requires nsenter (package util-linux)" }
     let network = ClusterNetwork(plan, directory: directory)
-    switch try network.bridge?.owner() {
+    switch try network.bridge?.lookUpOwner() {
     case .anotherCluster:
-      try avoidFirstCluster(&plan.nodeSettings)
+      try avoidFirstClusterPodRange(&plan.nodeSettings)
       return "another cluster on this host is using the bridge \(BridgeLayout.name)"
     // The previous directory at this path was removed without `down`, so its network is stale.
     case .thisCluster: try network.remove()
     case .nobody, nil: break
     }
     // Running nodes cannot move their pods into network namespaces.
-    if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isRunning() {
+    if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isClusterRunning() {
       return
         "the nodes were started without a cluster network; run 'keelson down', then 'keelson up'"
     }
-    return try overlap(in: plan)
+    return try overlapMessage(in: plan)
   }
 
   /// Switches to a second default pod range. The host routes parts of the usual range to the first
   /// cluster's additional nodes, and cannot see which addresses are in use there.
-  private func avoidFirstCluster(_ settings: inout NodeSettings) throws {
+  private func avoidFirstClusterPodRange(_ settings: inout NodeSettings) throws {
     guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
-      try earlier?.nodeSettings.runtime != .containers || !isRunning()
+      try earlier?.nodeSettings.runtime != .containers || !isClusterRunning()
     else { return }
     settings.clusterRange = Self.secondClusterRange
   }
 
-  private func isRunning() throws -> Bool {
+  private func isClusterRunning() throws -> Bool {
     if earlier?.isStoreOnly == true { return false }
     let processes = try ClusterProcesses(directory: directory)
     return try processes.isSupervised()
@@ -133,8 +133,8 @@ struct NetworkPlanning {
   }
 
   /// Returns a message if the ranges overlap. Throws instead if the user has just set a range.
-  private func overlap(in plan: ClusterPlan) throws -> String? {
-    guard let conflict = try plan.overlapOnThisHost() else { return nil }
+  private func overlapMessage(in plan: ClusterPlan) throws -> String? {
+    guard let conflict = try plan.rangeOverlapMessage() else { return nil }
     let advice = "change the pod range with --cluster-cidr, or the node range with --node-cidr"
     guard !options.ranges.isAnyGiven else {
       throw CommandError(conflict, advice: advice)

@@ -34,14 +34,14 @@ struct NetworkStatus {
 
   var rows: [[String]] {
     daemons.map { daemon in
-      let state = [daemon.readiness.text] + (daemon.report.map(Self.details) ?? [])
-      return ClusterStatus.row(daemon.name, daemon.process, state.joined(separator: ", "))
+      let state = [daemon.readiness.text] + (daemon.report.map(Self.detailLines) ?? [])
+      return ClusterStatus.tableRow(daemon.name, daemon.process, state.joined(separator: ", "))
     }
   }
 
   var footer: String { "\n  Network: \(summary)\n" }
 
-  private static func details(_ report: ProxyReport) -> [String] {
+  private static func detailLines(_ report: ProxyReport) -> [String] {
     let times = report.repairs == 1 ? "once" : "\(report.repairs) times"
     let drift = report.lastDrift.map { "drift repaired \(times), last at \($0.time.rfc3339)" }
     return [report.mode, drift ?? "no drift", report.failure].compactMap { $0 } + report.problems

@@ -32,8 +32,8 @@ struct PodNetworkCheck {
 
   /// Removes the routes and rules that an interrupted check has left in the host's namespace.
   static func removeLeftovers(in directory: ClusterDirectory) throws {
-    try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0)).remove()
-    try ProbePods.remove()
+    try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0)).removeAllPods()
+    try NetworkCheckPods.removeLinks()
   }
 
   /// Returns a description of the result, or nil if the host has no pod network. Throws if a
@@ -54,9 +54,9 @@ struct PodNetworkCheck {
       for site in [first, last] {
         let testNetwork = try networks[site.index] ?? makeNetwork(at: site)
         networks[site.index] = testNetwork
-        pods.append((try within(site) { try testNetwork.addPod() }, site.nodes[0]))
+        pods.append((try withSiteNamespace(site) { try testNetwork.addPod() }, site.nodes[0]))
       }
-      result = .success(try await test(pods, in: network, timeout: timeout))
+      result = .success(try await testConnectivity(pods, in: network, timeout: timeout))
     } catch let failure as HostFailure {
       result = .failure(
         CommandError(
@@ -65,32 +65,32 @@ struct PodNetworkCheck {
     } catch {
       result = .failure(error)
     }
-    for site in network.sites { try within(site) { try networks[site.index]?.remove() } }
+    for site in network.sites { try withSiteNamespace(site) { try networks[site.index]?.removeAllPods() } }
     return try result.get()
   }
 
-  private func makeNetwork(at site: ClusterNetwork.Site) throws -> TestPodNetwork {
+  private func makeNetwork(at site: ClusterNetwork.NamespaceSite) throws -> TestPodNetwork {
     let command =
-      try ClusterCommands(plan, directory: directory).table[site.nodes[0]]?.command ?? []
+      try ClusterCommandLines(plan, directory: directory).table[site.nodes[0]]?.command ?? []
     let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
-    var settings = try flags.network()
+    var settings = try flags.networkSettings()
     // After a restart, NetworkPolicies may still apply to the old addresses of pods. Those are
     // usually in the lower half of the range.
     let range = settings.podRange
     settings.podRange = range.subnet(1, prefixLength: range.prefixLength + 1) ?? range
     let path = Self.workDirectory(directory, site: site.index)
-    try within(site) { try TestPodNetwork(settings, directory: path).remove() }
+    try withSiteNamespace(site) { try TestPodNetwork(settings, directory: path).removeAllPods() }
     return TestPodNetwork(settings, directory: path)
   }
 
-  private func within<Value>(_ site: ClusterNetwork.Site, _ body: () throws -> Value) throws
+  private func withSiteNamespace<Value>(_ site: ClusterNetwork.NamespaceSite, _ body: () throws -> Value) throws
     -> Value
   {
     guard let namespace = site.namespace else { return try body() }
-    return try Namespaces.within(network: namespace) { Result(catching: body) }.get()
+    return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
   }
 
-  private func test(
+  private func testConnectivity(
     _ pods: [(pod: TestPod, node: String)], in network: ClusterNetwork, timeout: Duration
   ) async throws -> String {
     let api = IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443)
@@ -105,7 +105,7 @@ struct PodNetworkCheck {
       }
       probes.append(
         Probe(action: "reach the cluster DNS server (\(network.nameServer))") {
-          try client.pod.query(api.address.reverseName, at: network.nameServer)
+          try client.pod.sendDNSQuery(api.address.reverseName, at: network.nameServer)
         })
       // Test other hosts first, because the API server is on another host too, and their failures
       // would explain an API failure.
@@ -116,7 +116,7 @@ struct PodNetworkCheck {
             try client.pod.connect(to: api)
           })
       }
-      for probe in probes { try await require(probe, on: client.node, timeout: timeout) }
+      for probe in probes { try await requireSuccess(probe, on: client.node, timeout: timeout) }
     }
     return apiSkipReason.map { "a test pod reached \(pod) and DNS; the API was not tested: \($0)" }
       ?? "a test pod reached \(pod), DNS and the API"
@@ -124,18 +124,18 @@ struct PodNetworkCheck {
 
   /// Returns probes for up to three hosts that respond themselves and have test pods.
   private func otherHostProbes(from pod: TestPod) async throws -> [Probe] {
-    guard includesOtherHosts, let round = try NetworkRound.all(of: plan, in: directory).first
+    guard includesOtherHosts, let round = try NetworkTestRound.all(of: plan, in: directory).first
     else { return [] }
     let hosts = try plan.otherHosts(in: directory).filter { $0.roles.contains(.node) }.prefix(3)
     let observed = try await Array(hosts).concurrentMap { [plan, directory, loop] in
-      await HealthEndpoint(directory: directory, loop: loop).observe($0, plan: plan)
+      await HealthEndpoint(directory: directory, loop: loop).fetchHealth($0, plan: plan)
     }
     return observed.filter { $0.report?.hasTestPods == true }.compactMap { host in
       round.peers[host.name].map { peer in
         Probe(
           action: "connect to a pod on \(host.name), although that host responds",
           fix: round.peerFix.split(byte: "\n").joined(separator: "; ")
-        ) { _ = try ProbePods.request(peer.testPod, from: pod) }
+        ) { _ = try NetworkCheckPods.requestIngressPorts(peer.testPod, from: pod) }
       }
     }
   }
@@ -155,7 +155,7 @@ struct PodNetworkCheck {
   }
 
   /// Retries, because the proxies may not have the newest routes and endpoints yet.
-  private func require(_ probe: Probe, on node: String, timeout: Duration) async throws {
+  private func requireSuccess(_ probe: Probe, on node: String, timeout: Duration) async throws {
     let deadline = Machine.now() + timeout
     for attempt in 1... {
       guard case .failure(let error) = Result(catching: probe.run) else { return }

@@ -17,19 +17,19 @@ enum ReservedHostPorts {
     let plan = store.plan
     guard plan.roles.contains(.controlPlane), plan.controllerFlags[BalancerFlags.pool] == "nodes"
     else { return }
-    let access = ObjectAccess(client: try store.client())
+    let access = DirectObjectClient(client: try store.client())
     let key = ObjectKey(
       .configMap, namespace: ReservedPorts.namespace,
       name: ReservedPorts.namePrefix + (plan.membership?.host.name ?? "local"))
-    let view = try await access.view(of: [key, ObjectKey(.namespace, name: key.namespace)])
+    let view = try await access.readView(of: [key, ObjectKey(.namespace, name: key.namespace)])
     var json = view[key]?.json ?? JSONObject()
-    json.edit("metadata") {
+    json.editMember("metadata") {
       ($0["name"], $0["namespace"]) = (.string(key.name), .string(key.namespace))
     }
     json["data"] = .object(ports(of: plan, in: store.directory))
     if json != view[key]?.json {
-      var context = ObjectAccess.context()
-      let intent: Intent =
+      var context = DirectObjectClient.makePlanContext()
+      let intent: WriteIntent =
         view[key].map { .update(from: $0, to: json) } ?? .create(.configMap, json)
       let transaction = try access.registry.transaction(
         for: Step([intent]), in: view, context: &context)
@@ -49,8 +49,8 @@ enum ReservedHostPorts {
         listeners += member.ports(at: address).map { (process: member.name, port: $0) }
       }
     }
-    for (host, _) in AddOnHost.enabled(plan, in: directory) {
-      guard let port = try? host.installation()?.port, port != 0 else { continue }
+    for (host, _) in AddOnHostFiles.enabledAddOns(plan, in: directory) {
+      guard let port = try? host.readInstallation()?.port, port != 0 else { continue }
       listeners.append((host.processName, port))
     }
     var ports = JSONObject()

@@ -24,8 +24,8 @@ struct ComponentFiles {
   // MARK: - Permissions
 
   /// Gives the component's keys to its user.
-  func grantKeys() throws(Errno) {
-    try grantListing(of: cluster.pki)
+  func grantKeyOwnership() throws(Errno) {
+    try allowListing(of: cluster.pki)
     var keys = namedFiles
     // An add-on's kubeconfig names its keys.
     for name in paths(of: "kubeconfig").compactMap({ $0.split(byte: "/").dropLast().last }) {
@@ -33,7 +33,7 @@ struct ComponentFiles {
       keys += try Files.list(directory).map { "\(directory)/\($0)" }
     }
     for key in keys where isInPKI(key) && key.hasSuffix(bytes: ".key") {
-      if key == cluster.key(PKIDirectory.serviceAccounts) {
+      if key == cluster.privateKeyFile(PKIDirectory.serviceAccounts) {
         try Self.setAccess(key, user: 0, group: ComponentUser.tokenGroup, mode: 0o640)
       } else {
         try Self.setAccess(key, user: user.id, group: user.id, mode: 0o600)
@@ -42,10 +42,10 @@ struct ComponentFiles {
   }
 
   /// Creates the files that the component writes, and gives them to its user.
-  func grantState() throws {
+  func grantStateOwnership() throws {
     for path in stateDirectories {
       try Files.makeDirectories(path)
-      try grantTree(try resolvedDirectory(path))
+      try grantTreeOwnership(try resolvedDirectory(path))
     }
     for path in stateFiles {
       try Files.open(path, [.read, .create]).close()
@@ -59,16 +59,16 @@ struct ComponentFiles {
       try Files.makeDirectories(path)
       try Self.setAccess(path, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
     }
-    try grantAuditLog()
+    try grantAuditLogAccess()
   }
 
-  private func grantListing(of directory: String) throws(Errno) {
+  private func allowListing(of directory: String) throws(Errno) {
     try Self.setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
       // Another process may be renaming a file.
       guard let status = try? Files.status(path, followLinks: false) else { continue }
       if status.kind == .directory {
-        try grantListing(of: path)
+        try allowListing(of: path)
       } else if status.mode & 0o004 == 0,
         [".crt", ".pub", ".denied.json"].contains(where: path.hasSuffix)
       {
@@ -77,7 +77,7 @@ struct ComponentFiles {
     }
   }
 
-  private func grantTree(_ path: String) throws(Errno) {
+  private func grantTreeOwnership(_ path: String) throws(Errno) {
     try DirectoryWalk.visit(path) { entry throws(Errno) in
       if entry.status.owner != user.id { try entry.setOwner(user.id) }
     }
@@ -85,7 +85,7 @@ struct ComponentFiles {
   }
 
   /// Rotation needs write access to the log's directory, and so to all files in it.
-  private func grantAuditLog() throws {
+  private func grantAuditLogAccess() throws {
     guard let path = auditLog, let name = path.split(byte: "/").last else { return }
     let directory = try resolvedDirectory(Files.directory(of: path))
     try Files.makeDirectories(directory)
@@ -118,7 +118,7 @@ struct ComponentFiles {
   // MARK: - The root directory
 
   /// Adds the files to the root. Returns those of the user's files that it had to copy.
-  func add(to root: borrowing PrivateRoot) throws -> [String] {
+  func addFiles(to root: borrowing PrivateRoot) throws -> [String] {
     var copies: [String] = []
     for path in namedInputs {
       let directory = Files.directory(of: path)
@@ -126,21 +126,21 @@ struct ComponentFiles {
         copies.append(path)
       } else if !["/", "/etc"].contains(directory) {
         // Mount the directory, so that the file stays visible after it is replaced.
-        try root.add(directory, isWritable: false)
+        try root.addHostPath(directory, isWritable: false)
       }
     }
     for path in [auditLog].compactMap(\.self) {
-      try root.add(Files.directory(of: path), isWritable: true)
+      try root.addHostPath(Files.directory(of: path), isWritable: true)
     }
-    for path in [cluster.pki] + readDirectories { try root.add(path, isWritable: false) }
+    for path in [cluster.pki] + readDirectories { try root.addHostPath(path, isWritable: false) }
     for path in stateDirectories + stateFiles + paths(of: "upstream-netns") {
-      try root.add(path, isWritable: true)
+      try root.addHostPath(path, isWritable: true)
     }
-    for path in copies { try root.add(try Files.read(path), at: path) }
+    for path in copies { try root.addFile(try Files.read(path), at: path) }
     // A key that links to another disk is not in `pki`.
     for key in namedFiles
     where try isInPKI(key) && Files.status(key, followLinks: false).kind == .link {
-      try root.add(try Files.read(key), at: try Self.resolved(key))
+      try root.addFile(try Files.read(key), at: try Self.resolvedPath(key))
     }
     return copies.filter { !$0.hasPrefix(bytes: cluster.path + "/") }
   }
@@ -148,11 +148,11 @@ struct ComponentFiles {
   private static func isReadableByAll(_ path: String) throws -> Bool {
     let directory = Files.directory(of: path)
     // A link may lead to a directory that the root does not have.
-    guard try directory == "/etc" || resolved(path) == path else { return false }
+    guard try directory == "/etc" || resolvedPath(path) == path else { return false }
     return try Files.status(path).mode & 0o004 != 0 && Files.status(directory).mode & 0o001 != 0
   }
 
-  private static func resolved(_ path: String) throws(Errno) -> String {
+  private static func resolvedPath(_ path: String) throws(Errno) -> String {
     let file = try Files.open(path, .read)
     defer { extendLifetime(file) }
     return try Files.linkTarget(file.procPath)
@@ -165,7 +165,7 @@ struct ComponentFiles {
   private var stateFiles: [String] { paths(of: "lease-file").flatMap { [$0, $0 + ".crashes"] } }
 
   private var readDirectories: [String] {
-    paths(of: "agent-dir").map { ResolverLinks(nodeDirectory: $0).path }
+    paths(of: "agent-dir").map { PodResolvConfLinks(nodeDirectory: $0).path }
       + paths(of: "cluster-dir").map(StatusProgram.socketDirectory)
   }
 

@@ -6,7 +6,7 @@ import Linux
 
 /// Runs `keelson status` in the cluster supervisor for the dashboard and the monitor, which lack
 /// the privileges. There is one socket for each output format, so that root reads no request.
-final class StatusSockets {
+final class StatusSocketServer {
   private let directory: ClusterDirectory
   private let loop: EventLoop
   private let logger: Logger
@@ -21,7 +21,7 @@ final class StatusSockets {
   }
 
   /// Starts listening if necessary, and kills the children that have timed out.
-  func maintain() {
+  func listenAndKillTimedOut() {
     for (pid, start) in children where loop.now - start > StatusProgram.timeout {
       // The child is not reaped yet, so its PID has not been reused.
       try? Process(pid: pid).signal(.kill)
@@ -36,7 +36,7 @@ final class StatusSockets {
     }
   }
 
-  func childExited(_ pid: Int32) { children[pid] = nil }
+  func handleChildExit(_ pid: Int32) { children[pid] = nil }
 
   private func listen(for format: StatusProgram.Format) throws(Errno) -> TCPListener {
     let program = StatusProgram(directory: directory.path, format: format)

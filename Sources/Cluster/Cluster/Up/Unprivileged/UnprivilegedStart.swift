@@ -12,13 +12,13 @@ public enum UnprivilegedStart {
   static let flag = "--unprivileged"
 
   /// Returns the arguments with the flag, if the subcommand can run without root.
-  static func requested(for arguments: [String], in cluster: ClusterDirectory) -> [String] {
+  static func addingUnprivilegedFlag(for arguments: [String], in cluster: ClusterDirectory) -> [String] {
     let applies = Machine.userID == 0 && ComponentFiles(arguments, in: cluster) != nil
     return arguments + (applies ? [flag, cluster.path] : [])
   }
 
   /// Makes the change if the arguments have the flag, and returns them without it.
-  public static func perform(ifRequestedBy arguments: [String]) throws -> [String] {
+  public static func dropPrivileges(ifRequestedBy arguments: [String]) throws -> [String] {
     guard let index = arguments.dropLast().lastIndex(of: flag),
       arguments.first.flatMap(ComponentUser.init) != nil
     else { return arguments }
@@ -29,13 +29,13 @@ public enum UnprivilegedStart {
     let logger = Logger(files.user.rawValue, minimum: .info)
     let root: PrivateRoot
     do {
-      root = try prepare(files)
+      root = try preparePrivateRoot(files)
     } catch {
       // An upgrade must not stop a cluster whose host cannot do this. `doctor` reports it.
       logger.warn(warning, ["reason": (error as? CommandError)?.message ?? "\(error)"])
       return rest
     }
-    for path in try files.add(to: root) {
+    for path in try files.addFiles(to: root) {
       logger.warn(
         "using a copy of a file that not all users can read; restart this component after you change it",
         ["path": path])
@@ -49,32 +49,32 @@ public enum UnprivilegedStart {
   private static let warning = "cannot drop privileges; running as root"
 
   /// Describes the components that run as root although they should not, or returns nil.
-  static func problem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
+  static func runningAsRootProblem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
     -> (text: String, fix: String)?
   {
     let processes = try ClusterProcesses(directory: cluster)
-    let privileged = try ClusterFiles(directory: cluster).table().rows.filter {
+    let privileged = try DerivedClusterFiles(directory: cluster).readProcessTable().rows.filter {
       try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil
-        && (includingAddOns || !$0.isAddOn) && processes.user(of: $0.name) == 0
+        && (includingAddOns || !$0.isAddOn) && processes.userID(of: $0.name) == 0
     }
     guard let first = privileged.first else { return nil }
     let fix =
       first.arguments.contains(flag)
-      ? "find the reason after \"\(warning)\" in \(cluster.log(of: first.name)), and its fix in "
+      ? "find the reason after \"\(warning)\" in \(cluster.logFile(of: first.name)), and its fix in "
         + "'keelson help least-privilege'"
       : "run 'keelson upgrade apply'"
     return ("running as root: " + privileged.map(\.name).joined(separator: ", "), fix)
   }
 
-  private static func prepare(_ files: ComponentFiles) throws -> PrivateRoot {
+  private static func preparePrivateRoot(_ files: ComponentFiles) throws -> PrivateRoot {
     guard Privileges.hasAllCapabilities else {
       throw CommandError("this host has restricted root's capabilities")
     }
     guard !files.runsProvider else {
       throw CommandError("the load balancer provider is a program that may need root")
     }
-    try files.grantState()
-    try files.grantKeys()
+    try files.grantStateOwnership()
+    try files.grantKeyOwnership()
     let staging = files.cluster.run + "/root"
     try Files.makeDirectories(staging)
     return try PrivateRoot(staging: staging)

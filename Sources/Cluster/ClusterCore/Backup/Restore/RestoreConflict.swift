@@ -53,7 +53,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
 
   /// Records that the cluster has a quorum and a connected node. `uptime` is that of the server
   /// that has been running for the longest time.
-  public mutating func observeServing(uptime: Duration, restore: WallTime?, now: WallTime) {
+  public mutating func recordServing(uptime: Duration, restore: WallTime?, now: WallTime) {
     let age = restore.map { Duration.milliseconds(now.milliseconds - $0.milliseconds) }
     if uptime >= min(age ?? Self.startupPeriod, Self.startupPeriod) { lastServed = now }
   }
@@ -64,12 +64,12 @@ public struct RestoreConflict: Hashable, JSONRecord {
   // MARK: - Both
 
   /// Records that the other cluster is running. Most calls change nothing, to save disk writes.
-  public mutating func observeOther(at address: IPv4Address, now: WallTime) {
+  public mutating func recordOtherCluster(at address: IPv4Address, now: WallTime) {
     if !wasOtherSeen(within: Self.observationTTL / 3, now) { (other, otherSeen) = (address, now) }
   }
 
   /// Returns a host of the other cluster, if that is still running.
-  public func otherCluster(at now: WallTime) -> IPv4Address? {
+  public func otherClusterAddress(at now: WallTime) -> IPv4Address? {
     wasOtherSeen(within: Self.observationTTL, now) ? other : nil
   }
 

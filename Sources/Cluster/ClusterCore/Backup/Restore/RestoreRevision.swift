@@ -14,15 +14,15 @@ public enum RestoreRevision {
 
   /// Returns the number to add to the snapshot's revision. `current` is the revision of the store
   /// that is replaced, if it is known.
-  public static func increase(
+  public static func revisionBump(
     snapshot: Int64, created: WallTime, current: Int64?, now: WallTime
   ) -> Int64 {
-    func revisions(since start: Int64) -> Int128 {
+    func maximumRevisions(since start: Int64) -> Int128 {
       (Int128(now.milliseconds) - Int128(start)) * 1000
     }
-    let byAge = revisions(since: created.milliseconds)
+    let byAge = maximumRevisions(since: created.milliseconds)
     let increase = max(
-      revisions(since: epochMilliseconds) - Int128(snapshot),
+      maximumRevisions(since: epochMilliseconds) - Int128(snapshot),
       byAge > 0 ? byAge : Int128(margin))
     guard let needed = current.map({ Int128($0) - Int128(snapshot) }), needed >= increase else {
       return Int64(min(increase, Int128(increaseMax)))

@@ -45,9 +45,9 @@ public struct RestoredHosts: Hashable, Sendable {
     while case let removed = self.history.includingMissing(HostList()).hosts.filter({
       $0.uid != localHost.uid && ($0.name == localHost.name || removesServers && $0.roles.isServer)
     }), !removed.isEmpty {
-      self.history.record(HostList(), removed: Set(removed.map(\.uid)))
+      self.history.recordHosts(HostList(), removed: Set(removed.map(\.uid)))
     }
-    self.history.record(HostList([serving]), removed: [])
+    self.history.recordHosts(HostList([serving]), removed: [])
   }
 
   private static func checkConflicts(of host: Host, with others: [Host]) throws(RestoreRejection) {
@@ -73,14 +73,14 @@ public struct RestoredHosts: Hashable, Sendable {
 
 extension HostHistory {
   /// Adds older information about the same cluster. It does not replace the record of any host.
-  public mutating func addUnknown(_ hosts: [Host], removed uids: Set<String> = []) {
-    record(HostList(), removed: uids)
-    for host in hosts where !hasHost(named: host.name) { record(HostList([host]), removed: []) }
+  public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
+    recordHosts(HostList(), removed: uids)
+    for host in hosts where !hasHost(named: host.name) { recordHosts(HostList([host]), removed: []) }
   }
 
   /// Adds the hosts in this host's other files, and then the history in a backup.
-  public mutating func addUnknown(_ hosts: [Host], backup: HostHistory) {
-    addUnknown(hosts, removed: backup.removed)
-    addUnknown(backup.includingMissing(HostList()).hosts)
+  public mutating func addUnknownHosts(_ hosts: [Host], backup: HostHistory) {
+    addUnknownHosts(hosts, removed: backup.removed)
+    addUnknownHosts(backup.includingMissing(HostList()).hosts)
   }
 }

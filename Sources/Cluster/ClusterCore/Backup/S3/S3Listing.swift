@@ -15,7 +15,7 @@ public struct S3Listing: Hashable, Sendable {
 
   /// Fails if the response is not a complete listing, such as the page of another web server.
   public init?(_ body: Bytes) {
-    let document = S3Document(body)
+    let document = S3XMLDocument(body)
     guard let isTruncated = document["IsTruncated"].flatMap({ Bool($0) }) else { return nil }
     next = isTruncated ? document["NextContinuationToken"] : nil
     let entries = document.elements("Contents")

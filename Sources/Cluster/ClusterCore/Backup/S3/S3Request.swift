@@ -16,7 +16,7 @@ public struct S3Request: Sendable {
     self.method = method
     self.body = body
     self.location = location
-    self.query = query.map { (name: Self.encoded($0), value: Self.encoded($1)) }
+    self.query = query.map { (name: Self.percentEncoded($0), value: Self.percentEncoded($1)) }
       .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
   }
 
@@ -28,7 +28,7 @@ public struct S3Request: Sendable {
 
   private func path(_ access: S3Access) -> String {
     let parts = [access.isVirtualHosted ? "" : location.bucket, location.key]
-    return Self.encoded("/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
+    return Self.percentEncoded("/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
   }
 
   /// Returns the header fields to send in addition to `host`. The signature covers the body, so
@@ -65,7 +65,7 @@ public struct S3Request: Sendable {
     return sha256(Bytes(joining: [Bytes(block.map { $0 ^ 0x5C }), inner]))
   }
 
-  private static func encoded(_ string: String, keeping extra: String = "") -> String {
+  private static func percentEncoded(_ string: String, keeping extra: String = "") -> String {
     string.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))
       let isUnreserved =

@@ -15,36 +15,36 @@ public struct BackupRetention: Hashable, JSONRecord {
   ]
 
   /// Returns the files to delete after the backup `newest`, which failed to copy `missingVolumes`.
-  public mutating func expired(
+  public mutating func expiredBackups(
     among names: [String], of series: BackupSeries, newest: String, missingVolumes: [String],
     settings: BackupSettings, currentHosts: Set<String>
   ) -> [String] {
     let existing = Set(names).subtracting([newest])
-    let fallback = existing.filter { series.time(of: $0) != nil }.max()
+    let fallback = existing.filter { series.creationTime(of: $0) != nil }.max()
     lastCopies = missingVolumes.reduce(into: [:]) { copies, volume in
       copies[volume] = [lastCopies[volume], previous, fallback].compactMap(\.self)
         .first(where: existing.contains)
     }
     previous = newest
     let retained = Set(lastCopies.values)
-      .union(Self.last(settings.dailyRetention, ofPeriods: 1, among: names, series, newest))
-      .union(Self.last(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
+      .union(Self.lastBackupPerPeriod(settings.dailyRetention, ofPeriods: 1, among: names, series, newest))
+      .union(Self.lastBackupPerPeriod(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
     // After a restore on a new host, only a removed host's backups may have a missing volume.
-    return series.expired(
+    return series.expiredBackups(
       among: names, newest: newest, retention: settings.retention,
       currentHosts: missingVolumes.isEmpty ? currentHosts : nil
     ).filter { !retained.contains($0) }
   }
 
   /// Returns each host's last backup in each of the last `count` periods that have a backup.
-  private static func last(
+  private static func lastBackupPerPeriod(
     _ count: Int, ofPeriods days: Int64, among names: [String], _ series: BackupSeries,
     _ newest: String
   ) -> [String] {
-    guard count > 0, let latest = series.time(of: newest) else { return [] }
+    guard count > 0, let latest = series.creationTime(of: newest) else { return [] }
     var periods: [Int64: [String: String]] = [:]
     for name in names.sorted() {
-      guard let (host, time) = series.origin(of: name), time <= latest else { continue }
+      guard let (host, time) = series.hostAndTime(of: name), time <= latest else { continue }
       // Weeks start on Monday, and 1970 started on a Thursday.
       periods[(time.milliseconds / 86_400_000 + 3) / days, default: [:]][host] = name
     }

@@ -36,7 +36,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
 
   /// Applies the current settings, and returns the action to take now. `lastRun` is the last backup
   /// of any host, if the hosts alternate.
-  public mutating func decide(
+  public mutating func decideAction(
     _ settings: BackupSettings, revision: Int64, now: WallTime,
     after lastRun: VolumeBackupRun? = nil
   ) -> Action {
@@ -69,7 +69,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
 
   /// Makes a backup due if the CAs or the store's key have changed, because the user may then
   /// discard the keys that the last backup needs.
-  public mutating func observeKeys(_ digest: String) {
+  public mutating func recordKeysDigest(_ digest: String) {
     if let keysDigest, keysDigest != digest { (isOutdated, pendingUpload) = (true, nil) }
     keysDigest = digest
   }
@@ -92,7 +92,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
     guard Self.isDue(settings, since: lastRun.started, now: now) else { return false }
     // The host with the oldest backup goes first. Each backup has only its own host's add-on data,
     // and the loss of one host must not lose all recent backups.
-    let delay = min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.rank(of: record.host)
+    let delay = min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.backupAgeRank(of: record.host)
     let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
     return Self.isDue(settings, since: lastRun.started, now: earlier)
   }
@@ -102,25 +102,25 @@ public struct BackupSchedule: Hashable, JSONRecord {
   {
     guard let last, isWithin(settings.interval, of: last, now) else { return true }
     guard let minute = settings.minuteOfDay else { return false }
-    func period(_ time: WallTime) -> Int64 {
+    func periodIndex(_ time: WallTime) -> Int64 {
       (time.milliseconds - Int64(minute) * 60_000) / settings.interval.milliseconds
     }
-    return period(now) > period(last)
+    return periodIndex(now) > periodIndex(last)
   }
 
   /// Records an attempt as failed before it starts, so that a crash is reported and backs off.
-  public mutating func begin(settingsRevision: Int64, now: WallTime) {
+  public mutating func beginAttempt(settingsRevision: Int64, now: WallTime) {
     self.settingsRevision = settingsRevision
     record.lastFailure = BackupRecord.Failure(
       time: now, message: "the backup was interrupted", count: (record.lastFailure?.count ?? 0) + 1)
   }
 
   /// Records the file that the attempt has yet to upload, or that there is none.
-  public mutating func awaitUpload(of path: String?, now: WallTime) {
+  public mutating func recordPendingUpload(of path: String?, now: WallTime) {
     (pendingUpload, pendingSince) = (path, now)
   }
 
-  public mutating func succeed(_ success: BackupRecord.Success) {
+  public mutating func recordSuccess(_ success: BackupRecord.Success) {
     (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
     isOutdated = false
   }
@@ -134,7 +134,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
 
   public mutating func finishRehearsal(_ result: RehearsalResult) { record.lastRehearsal = result }
 
-  public mutating func fail(_ message: String, now: WallTime) {
+  public mutating func recordFailure(_ message: String, now: WallTime) {
     record.lastFailure = BackupRecord.Failure(
       time: now, message: message, count: record.lastFailure?.count ?? 1)
   }

@@ -29,12 +29,12 @@ public struct BackupSeries: Hashable, Sendable {
     self.clusterID = clusterID
   }
 
-  public func name(at time: WallTime, _ format: Format) -> String {
+  public func fileName(at time: WallTime, _ format: Format) -> String {
     prefix + time.basicFormat + format.rawValue
   }
 
   /// Returns nil if the file does not belong to this series.
-  public func time(of name: String) -> WallTime? {
+  public func creationTime(of name: String) -> WallTime? {
     let stems = Format.allCases.compactMap {
       name.removingPrefix(prefix)?.removingSuffix($0.rawValue)
     }
@@ -45,11 +45,11 @@ public struct BackupSeries: Hashable, Sendable {
   ///
   /// With `currentHosts`, the result includes the old backups of the cluster's removed hosts, if
   /// this series has `retention` newer ones.
-  public func expired(
+  public func expiredBackups(
     among names: [String], newest: String, retention: Int, currentHosts: Set<String>? = nil
   ) -> [String] {
-    guard let latest = time(of: newest), names.contains(exactly: newest) else { return [] }
-    let others = names.compactMap { name in time(of: name).map { (name: name, time: $0) } }
+    guard let latest = creationTime(of: newest), names.contains(exactly: newest) else { return [] }
+    let others = names.compactMap { name in creationTime(of: name).map { (name: name, time: $0) } }
       .filter { $0.name != newest }.sorted { $0.time < $1.time }
     // Backups with a later time were taken before the clock was set back. They must expire too.
     let oldestFirst = others.filter { $0.time > latest } + others.filter { $0.time <= latest }
@@ -60,16 +60,16 @@ public struct BackupSeries: Hashable, Sendable {
     let limit = retainedTimes.reduce(aged, min)
     return expiredNames
       + names.filter { name in
-        origin(of: name).map { !currentHosts.contains($0.host) && $0.time < limit } ?? false
+        hostAndTime(of: name).map { !currentHosts.contains($0.host) && $0.time < limit } ?? false
       }
   }
 
   /// Returns nil unless the file is an automatic backup of this cluster.
-  func origin(of name: String) -> (host: String, time: WallTime)? {
+  func hostAndTime(of name: String) -> (host: String, time: WallTime)? {
     for kind in Kind.allCases {
       guard let stem = name.removingPrefix(kind.rawValue + "-")?.split(atLast: "-")?.before,
         let host = String(stem).removingSuffix("-" + clusterID),
-        let time = BackupSeries(kind, host: host, clusterID: clusterID).time(of: name)
+        let time = BackupSeries(kind, host: host, clusterID: clusterID).creationTime(of: name)
       else { continue }
       return (host, time)
     }

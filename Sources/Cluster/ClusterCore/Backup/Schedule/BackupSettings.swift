@@ -60,14 +60,14 @@ public struct BackupSettings: Hashable, Sendable {
     self.retention = Int(retention)
     directory = json?["directory"]?.string
     includesVolumes = volumes
-    func number(_ name: String, max: Int) -> Int? {
+    func clampedInteger(_ name: String, max: Int) -> Int? {
       json?[name]?.int64.map { min(Swift.max(Int($0), 0), max) }
     }
-    dailyRetention = number("dailyRetention", max: Self.retentions.upperBound) ?? 0
-    weeklyRetention = number("weeklyRetention", max: Self.retentions.upperBound) ?? 0
-    minuteOfDay = number("minuteOfDay", max: 1439)
+    dailyRetention = clampedInteger("dailyRetention", max: Self.retentions.upperBound) ?? 0
+    weeklyRetention = clampedInteger("weeklyRetention", max: Self.retentions.upperBound) ?? 0
+    minuteOfDay = clampedInteger("minuteOfDay", max: 1439)
     isPaused = json?["paused"]?.bool == true
-    if let seconds = number("rehearsalSeconds", max: .max) { rehearsalInterval = .seconds(seconds) }
+    if let seconds = clampedInteger("rehearsalSeconds", max: .max) { rehearsalInterval = .seconds(seconds) }
     prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }

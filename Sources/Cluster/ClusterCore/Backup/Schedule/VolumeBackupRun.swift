@@ -23,7 +23,7 @@ public struct VolumeBackupRun: Hashable, Sendable {
   }
 
   /// Returns the number of hosts whose last backup is older than that of `name`.
-  func rank(of name: String) -> Int {
+  func backupAgeRank(of name: String) -> Int {
     recentHosts.firstIndex(of: name).map { recentHosts.count - $0 } ?? 0
   }
 

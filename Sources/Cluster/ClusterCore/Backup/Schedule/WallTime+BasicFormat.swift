@@ -29,7 +29,7 @@ extension WallTime {
 
   /// Returns when a backup was taken. A copy has a later modification time, and a host with a
   /// wrong clock can put a future time in the name.
-  public static func created(backupName name: String, modified: WallTime) -> WallTime {
+  public static func creationTime(backupName name: String, modified: WallTime) -> WallTime {
     min(WallTime(backupName: name) ?? modified, modified)
   }
 }

@@ -1,7 +1,7 @@
 /// The steps by which `keelson init --convert` makes a single-host cluster the first host of a
 /// multi-host cluster. The old cluster can start again until `savePlan`, and the new one after it.
 public enum ClusterConversion {
-  public struct Observed: Hashable, Sendable {
+  public struct ObservedState: Hashable, Sendable {
     /// The host that the flags describe.
     public var host: Host
     /// The first node becomes the host's node. The others are removed.
@@ -66,7 +66,7 @@ public enum ClusterConversion {
     }
   }
 
-  public static func steps(_ observed: Observed) throws(Failure) -> [Step] {
+  public static func steps(_ observed: ObservedState) throws(Failure) -> [Step] {
     guard let first = observed.nodes.first else { throw .noNode }
     guard observed.host.name == first else { throw .otherName(first) }
     guard observed.host.roles == .all else { throw .otherRoles }

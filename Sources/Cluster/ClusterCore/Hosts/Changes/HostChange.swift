@@ -18,7 +18,7 @@ public enum HostChange {
     }
   }
 
-  public struct Observed: Hashable, Sendable {
+  public struct ObservedState: Hashable, Sendable {
     /// This host according to its own settings.
     public var host: Host
     /// The cluster's hosts as this host last saw them.
@@ -51,7 +51,7 @@ public enum HostChange {
     case deleteFiles(HostRoles)
   }
 
-  public static func steps(for request: Request, _ observed: Observed) throws(HostChangeError)
+  public static func steps(for request: Request, _ observed: ObservedState) throws(HostChangeError)
     -> [Step]
   {
     let old = observed.host
@@ -71,9 +71,9 @@ public enum HostChange {
     var steps: [Step] = unused.isEmpty ? [] : [.deleteFiles(unused)]
     if request.roles != nil {
       guard new.address == old.address else { throw .addressAndRoles }
-      steps.append(try roleUpdate(to: new, request, observed))
+      steps.append(try roleUpdateStep(to: new, request, observed))
     } else if new.address != old.address {
-      if let update = try addressUpdate(to: new, request, observed) {
+      if let update = try addressUpdateStep(to: new, request, observed) {
         steps.append(update)
       } else {
         // The store is down until this host starts, so its host agent updates the record then.
@@ -87,7 +87,7 @@ public enum HostChange {
       + [.save(new)] + (dropped.isServer ? [.deleteFiles(dropped.subtracting(.node))] : [])
   }
 
-  private static func roleUpdate(to new: Host, _ request: Request, _ observed: Observed)
+  private static func roleUpdateStep(to new: Host, _ request: Request, _ observed: ObservedState)
     throws(HostChangeError) -> Step
   {
     let old = observed.host
@@ -102,7 +102,7 @@ public enum HostChange {
   }
 
   /// Returns nil for the only store member.
-  private static func addressUpdate(to new: Host, _ request: Request, _ observed: Observed)
+  private static func addressUpdateStep(to new: Host, _ request: Request, _ observed: ObservedState)
     throws(HostChangeError) -> Step?
   {
     try observed.hosts.checkAddress(of: new, reserved: observed.reserved)
@@ -126,14 +126,14 @@ public enum HostChange {
 
 extension Host {
   /// How a host's own settings differ from its record in the store.
-  public enum Mismatch: Hashable, Sendable {
+  public enum RecordMismatch: Hashable, Sendable {
     /// The store was restored from a backup, or was down during the change.
     case recordOutdated
     /// A change has reached the store but not the host's settings.
     case addressChanging, rolesChanging
   }
 
-  public func mismatch(with record: Host) -> Mismatch? {
+  public func mismatch(with record: Host) -> RecordMismatch? {
     if (record.address, record.roles) == (address, roles) { return nil }
     if record.generation <= generation { return .recordOutdated }
     return record.roles == roles ? .addressChanging : .rolesChanging

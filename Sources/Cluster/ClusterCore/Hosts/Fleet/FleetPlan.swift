@@ -12,13 +12,13 @@ public struct FleetPlan: Sendable {
     /// Nil if the host is not in a multi-host cluster, or if its binary cannot report its state.
     public var report: FleetHostReport?
     /// Nil on a host without systemd.
-    public var service: Service?
+    public var service: SystemdUnitState?
 
     public init() {}
   }
 
   /// The state of the systemd unit.
-  public struct Service: Hashable, Sendable {
+  public struct SystemdUnitState: Hashable, Sendable {
     /// The digest of the unit file that `keelson fleet` has installed.
     let unit: String?
     public let isEnabledAndActive: Bool
@@ -42,8 +42,8 @@ public struct FleetPlan: Sendable {
 
     public var description: String {
       switch self {
-      case .installProgram(let isMissing): "the keelson binary \(Self.state(isMissing)): install it"
-      case .copy(let file, let isMissing): "\(file) \(Self.state(isMissing)): copy it"
+      case .installProgram(let isMissing): "the keelson binary \(Self.differenceText(isMissing)): install it"
+      case .copy(let file, let isMissing): "\(file) \(Self.differenceText(isMissing)): copy it"
       case .initialize: "no cluster exists: run keelson init"
       case .join: "not in the cluster: run keelson join"
       case .start(let drift): "\(drift): run keelson up"
@@ -54,7 +54,7 @@ public struct FleetPlan: Sendable {
       }
     }
 
-    private static func state(_ isMissing: Bool) -> String { isMissing ? "is missing" : "differs" }
+    private static func differenceText(_ isMissing: Bool) -> String { isMissing ? "is missing" : "differs" }
   }
 
   private let program: String
@@ -72,7 +72,7 @@ public struct FleetPlan: Sendable {
 
   /// Returns the changes in order. Applying one may reveal further changes.
   public func changes(for host: Host, observed: HostState) -> [Change] {
-    if let reason = conflict(host, observed) { return [.conflict(reason)] }
+    if let reason = conflictReason(host, observed) { return [.conflict(reason)] }
     var changes: [Change] = []
     if observed.program != program {
       changes.append(.installProgram(isMissing: observed.program == nil))
@@ -97,7 +97,7 @@ public struct FleetPlan: Sendable {
     return changes + service
   }
 
-  private func conflict(_ desired: Host, _ observed: HostState) -> String? {
+  private func conflictReason(_ desired: Host, _ observed: HostState) -> String? {
     guard let report = observed.report else {
       guard observed.hasCluster, observed.program == program else { return nil }
       return "the host has a single-host cluster or a damaged cluster: run keelson status on it"

@@ -26,7 +26,7 @@ public struct RebootCheck {
   }
 
   /// Returns the service that a healthy cluster loses while the host is down, if any.
-  public func downtime(without host: Host) -> String? {
+  public func lostService(without host: Host) -> String? {
     let others = (status["hosts"]?.array ?? []).filter { $0["name"]?.string != host.name }
       .compactMap { $0["roles"]?.string.flatMap { HostRoles($0) } }
     if host.roles.contains(.store), status["store"]?["failureTolerance"]?.int64 ?? 0 < 1 {

@@ -21,7 +21,7 @@ public struct AppliedSettings: Hashable, JSONRecord {
 
   /// Returns the steps that bring a host with the values `local` to `desired`.
   public func steps(to desired: ClusterSettings, local: [String: String]) -> [Step] {
-    let changes = desired.compare(with: local, inherited: inherited).changes
+    let changes = desired.differences(with: local, inherited: inherited).changes
     var done = AppliedSettings()
     done.settings = desired
     done.settings.files = [:]
@@ -36,7 +36,7 @@ public struct AppliedSettings: Hashable, JSONRecord {
   /// Returns true if the host has nothing to do for the settings with that id.
   public func isCurrent(_ id: String, local: [String: String]) -> Bool {
     settings.id == id && !isInProgress
-      && settings.compare(with: local, inherited: inherited).changes.isEmpty
+      && settings.differences(with: local, inherited: inherited).changes.isEmpty
   }
 
   public static let jsonDefaults = AppliedSettings()

@@ -32,7 +32,7 @@ public struct ClusterSettings: Hashable, JSONRecord {
 
   /// Compares a host's values with the cluster's. A value that the host did not get from the
   /// cluster is an override, and stays. `inherited` lists the values that it did get.
-  public func compare(with local: [String: String], inherited: [String: [String]]) -> (
+  public func differences(with local: [String: String], inherited: [String: [String]]) -> (
     changes: [String: String], overrides: [String]
   ) {
     var result: (changes: [String: String], overrides: [String]) = ([:], [])

@@ -13,13 +13,13 @@ struct DataLossCheck {
   private(set) var conflicts: [String] = []
   /// The volumes that may get the reclaim policy `Delete` only when they are bound again.
   private(set) var awaitingBinding: Set<ObjectKey> = []
-  private let selection: UndoSelection
+  private let selection: ChangesToUndo
   private let reader: HistoryReader
   private let created: Set<ObjectKey>
   /// The objects that have an owner after the writes, by the owner's UID.
   private var futureDependents: [String: [StoredObject]] = [:]
 
-  init(_ writes: [PlannedWrite], _ selection: UndoSelection, _ reader: HistoryReader) {
+  init(_ writes: [PlannedWrite], _ selection: ChangesToUndo, _ reader: HistoryReader) {
     (self.selection, self.reader) = (selection, reader)
     created = Set(writes.filter { $0.live == nil }.map(\.key))
     for write in writes {
@@ -34,12 +34,12 @@ struct DataLossCheck {
         case (let live?, nil, _): lossByDeletion(of: live, at: write.key)
         case (let live?, let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
         case (let live, let target?, .statefulSet):
-          lossByScaling(live, to: .init(target)) ?? missingClaim(of: .init(target), at: write.key)
+          lossByScaling(live, to: .init(target)) ?? missingClaimWarning(of: .init(target), at: write.key)
         case (let live?, let target?, let kind) where kind.isCustom:
           lossByOperator(of: live, to: target)
         default: nil
         }
-      if let loss { conflicts.append("\(reader.title(of: write.key)): \(loss)") }
+      if let loss { conflicts.append("\(reader.displayName(of: write.key)): \(loss)") }
     }
   }
 
@@ -52,20 +52,20 @@ struct DataLossCheck {
       deleted.first(where: Self.hasData)
       ?? deleted.first { object in
         // A controller can create its objects again.
-        guard object.meta.controller == nil, let creation = creation(of: object),
+        guard object.meta.controller == nil, let creation = creationEntry(of: object),
           !reader.index.origin(of: creation).isController
         else { return false }
         let isDefault = object.objectKey?.kind == .serviceAccount && object.meta.name == "default"
-        return !selection.contains(creation) || key.kind == .namespace && !isDefault
+        return !selection.includesChange(creation) || key.kind == .namespace && !isDefault
       }
-    if let found { return "deleting it also deletes \(name(of: found))" }
+    if let found { return "deleting it also deletes \(displayName(of: found))" }
     // Operators also delete claims that have no owner reference.
     for object in [root] + deleted where object.objectKey?.kind.isCustom == true {
       let namespace = object.meta.namespace.isEmpty ? nil : object.meta.namespace
       guard let finalizer = object.meta.finalizers.first,
         let claim = view.objects(.persistentVolumeClaim, in: namespace).first(where: Self.hasData)
       else { continue }
-      return "deleting it runs the finalizer \(finalizer), which could delete \(name(of: claim))"
+      return "deleting it runs the finalizer \(finalizer), which could delete \(displayName(of: claim))"
     }
     return nil
   }
@@ -74,7 +74,7 @@ struct DataLossCheck {
     var (found, seen, position) = ([root], Set([root.key]), 0)
     while position < found.count, let key = found[position].objectKey {
       let uid = found[position].meta.uid
-      var next = DeletionProtection.contents(of: key, in: view).flatMap { view.objects($0, in: $1) }
+      var next = DeletionProtection.dependentCollections(of: key, in: view).flatMap { view.objects($0, in: $1) }
       next += view.dependents(of: uid) + (futureDependents[uid] ?? [])
       found += next.filter { seen.insert($0.key).inserted }
       position += 1
@@ -101,7 +101,7 @@ struct DataLossCheck {
 
   /// An operator can delete claims when a count is lowered or an element is removed.
   private func lossByOperator(of live: StoredObject, to target: JSONObject) -> String? {
-    let reduced = FieldChange.declared(from: live.json, to: target).first {
+    let reduced = FieldChange.declaredChanges(from: live.json, to: target).first {
       $0.path.hasPrefix(bytes: "spec.")
         && ($0.new?.int64 ?? 0 < $0.old?.int64 ?? 0
           || $0.new?.array?.count ?? 0 < $0.old?.array?.count ?? 0)
@@ -109,14 +109,14 @@ struct DataLossCheck {
     guard let reduced, let claim = objects(deletedWith: live).first(where: Self.hasData) else {
       return nil
     }
-    return "reducing \(reduced.path) could make its operator delete \(name(of: claim))"
+    return "reducing \(reduced.path) could make its operator delete \(displayName(of: claim))"
   }
 
   private func lossByScaling(_ live: StoredObject?, to set: AppsV1.StatefulSet) -> String? {
     guard set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled == "Delete" else { return nil }
     let stems = Set(
       set.spec.volumeClaimTemplates.map { "\($0.metadata.name)-\(set.metadata.name)" })
-    func has(_ ordinal: Int64, _ set: AppsV1.StatefulSet) -> Bool {
+    func hasOrdinal(_ ordinal: Int64, _ set: AppsV1.StatefulSet) -> Bool {
       let start = max(0, set.spec.ordinals?.start ?? 0)
       return ordinal >= start && ordinal - start < set.spec.replicas ?? 1
     }
@@ -127,14 +127,14 @@ struct DataLossCheck {
       // A claim is deleted only together with its pod.
       let pod = ObjectKey(
         .pod, namespace: claim.meta.namespace, name: "\(set.metadata.name)-\(ordinal)")
-      return !has(ordinal, set)
-        && (view[pod] != nil || live.map { has(ordinal, .init($0)) } == true)
+      return !hasOrdinal(ordinal, set)
+        && (view[pod] != nil || live.map { hasOrdinal(ordinal, .init($0)) } == true)
     }
-    return surplus.map { "scaling it down deletes \(name(of: $0)), because of whenScaled: Delete" }
+    return surplus.map { "scaling it down deletes \(displayName(of: $0)), because of whenScaled: Delete" }
   }
 
   /// Detects a claim that was deleted separately, whose name a new, empty claim would take.
-  private func missingClaim(of set: AppsV1.StatefulSet, at key: ObjectKey) -> String? {
+  private func missingClaimWarning(of set: AppsV1.StatefulSet, at key: ObjectKey) -> String? {
     let start = Int64(Int32(clamping: set.spec.ordinals?.start ?? 0))
     for template in set.spec.volumeClaimTemplates {
       for offset in 0..<Int64(UInt32(clamping: set.spec.replicas ?? 1)) {
@@ -160,15 +160,15 @@ struct DataLossCheck {
     return !object.meta.isEphemeralClaim
   }
 
-  private func creation(of object: StoredObject) -> HistoryIndex.Entry? {
+  private func creationEntry(of object: StoredObject) -> HistoryIndex.Entry? {
     let versions = reader.index.versions(from: reader.index.entry(of: object.keyBytes))
     return versions.first { $0.revision == object.createRevision } ?? Array(versions).last
   }
 
-  private func name(of object: StoredObject) -> String {
+  private func displayName(of object: StoredObject) -> String {
     guard let key = object.objectKey, reader.entry(of: key, at: reader.request.revision) != nil
     else { return "another object" }
-    return reader.reference(to: key)
+    return reader.kubectlName(to: key)
   }
 }
 

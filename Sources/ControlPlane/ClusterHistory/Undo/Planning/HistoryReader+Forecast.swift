@@ -11,7 +11,7 @@ extension HistoryReader {
 
   /// Predicts the effects of an undo on the objects that the user may list. Returns nil if the user
   /// may not perform the writes.
-  func forecast(of writes: [PlannedWrite]) -> Forecast? {
+  func forecast(of writes: [PlannedWrite]) -> ChangeForecast? {
     let isAllowed = writes.allSatisfy {
       request.allows(
         AccessAttributes($0.action.rawValue, $0.key.kind, in: $0.key.scope, name: $0.key.name))
@@ -27,14 +27,14 @@ extension HistoryReader {
     var registry = ObjectRegistry(writer: "keelson-undo")
     registry.hasAdmissionRules = true
     registry.hasServiceAccounts = request.view.count(of: .serviceAccount) > 0
-    var settings = Forecast.Settings(registry: registry)
+    var settings = ChangeForecast.Settings(registry: registry)
     settings.writesMax = Self.forecastWritesMax
-    var forecast = Forecast(
+    var forecast = ChangeForecast(
       of: writes.map { .set($0.key, $0.target) }, in: ClusterView(Array(objects)),
       at: request.revision,
       settings: settings,
       context: PlanContext(now: now, random: PRNG(seed: UInt64(bitPattern: now.milliseconds))))
-    forecast.restrict(to: { key in
+    forecast.restrictResults(to: { key in
       [key.kind, .pod].allSatisfy {
         request.allows(AccessAttributes("list", $0, in: key.namespace))
       }

@@ -31,7 +31,7 @@ struct ObjectUndo {
   private var others: [Entry] = []
 
   /// `first` is the revision of the object's first selected change.
-  init(_ key: ObjectKey, from first: Int64, _ selection: UndoSelection, _ reader: HistoryReader)
+  init(_ key: ObjectKey, from first: Int64, _ selection: ChangesToUndo, _ reader: HistoryReader)
     throws
   {
     (self.key, self.reader) = (key, reader)
@@ -41,24 +41,24 @@ struct ObjectUndo {
       .prefix { $0.revision >= first }.filter(reader.isUndoable)
     var rest = entries[...]
     while let entry = rest.popFirst() {
-      if entry.operation == .create, selection.isOwn(entry) {
+      if entry.operation == .create, selection.isMadeByThisUndo(entry) {
         // Other objects may have had the name in between.
-        rest = rest.drop { !selection.contains($0) }
+        rest = rest.drop { !selection.includesChange($0) }
       }
       if entry.operation == .create, reader.undoTag(of: entry) != nil, let deletion = rest.first,
-        selection.contains(deletion), !deletion.operation.leavesActive
+        selection.includesChange(deletion), !deletion.operation.leavesActive
       {
         // This deletion has been undone already.
         rest.removeFirst()
         if target == nil { repeatedDeletion = others.first { !$0.operation.leavesActive } }
         formerOwners =
-          try reader.replaced(by: deletion).map {
-            AnyKind.Object(try reader.stored($0)).metadata.ownerReferences
+          try reader.versionReplaced(by: deletion).map {
+            AnyKind.Object(try reader.storedObject($0)).metadata.ownerReferences
           }
           ?? []
         // The object that this undo created already excludes the earlier changes.
-        if selection.isOwn(entry) { break }
-      } else if selection.contains(entry) {
+        if selection.isMadeByThisUndo(entry) { break }
+      } else if selection.includesChange(entry) {
         try revert(entry)
       } else {
         others.append(entry)
@@ -90,7 +90,7 @@ struct ObjectUndo {
     let byUser = lastByOtherUser
     repeatedDeletion = nil
     guard entry.operation != .create else {
-      if target != nil, let byUser { conflict("changed it", byUser) }
+      if target != nil, let byUser { recordConflict("changed it", byUser) }
       return (target, original, deletion) = (nil, nil, nil)
     }
     guard let before = try readableVersion(before: entry) else {
@@ -101,25 +101,25 @@ struct ObjectUndo {
       if entry.operation == .update,
         let deleted = others.last(where: { !$0.operation.leavesActive })
       {
-        conflict("deleted it", deleted)
+        recordConflict("deleted it", deleted)
         // Later versions show whether a Job has finished, and which volume a claim had.
-        target = try reader.replaced(by: deleted).map(reader.stored)
+        target = try reader.versionReplaced(by: deleted).map(reader.storedObject)
         deletion = deleted
         return target == nil ? () : try revert(entry)
       }
-      if target != nil, let byUser { conflict("created or changed it again", byUser) }
+      if target != nil, let byUser { recordConflict("created or changed it again", byUser) }
       return (target, deletion) = (before, entry)
     }
     target = reversal.revert(
-      current, from: try reader.declared(entry), to: DeclaredContent.of(before))
+      current, from: try reader.declaredFields(entry), to: DeclaredContent.declaredFields(before))
   }
 
   /// Returns the previous version, skipping values that a direct write to the store has made
   /// unreadable.
   private func readableVersion(before entry: Entry) throws -> JSONObject? {
-    for version in sequence(first: entry, next: reader.replaced).dropFirst() {
-      let object = try reader.stored(version)
-      if AnyKind.Object(object).metadata.name.hasBytes(of: key.name) { return object }
+    for version in sequence(first: entry, next: reader.versionReplaced).dropFirst() {
+      let object = try reader.storedObject(version)
+      if AnyKind.Object(object).metadata.name.hasSameBytes(of: key.name) { return object }
     }
     return nil
   }
@@ -129,18 +129,18 @@ struct ObjectUndo {
     guard let live, let target, !reversal.overwritten.isEmpty, let last = others.first else {
       return
     }
-    let changed = FieldChange.declared(from: live.json, to: target).map(\.path)
+    let changed = FieldChange.declaredChanges(from: live.json, to: target).map(\.path)
     guard let path = changed.first(where: reversal.hasOverwritten) else { return }
     let author = try others.first { entry in
-      let before = try reader.replaced(by: entry).map(reader.declared)
-      return FieldChange.all(from: before, to: try reader.declared(entry)).contains {
+      let before = try reader.versionReplaced(by: entry).map(reader.declaredFields)
+      return FieldChange.all(from: before, to: try reader.declaredFields(entry)).contains {
         $0.path == path
       }
     }
-    conflict("changed \(path)", author ?? last)
+    recordConflict("changed \(path)", author ?? last)
   }
 
-  private mutating func conflict(_ action: String, _ entry: Entry) {
+  private mutating func recordConflict(_ action: String, _ entry: Entry) {
     conflicts.append(reader.describe(entry, as: action))
   }
 }

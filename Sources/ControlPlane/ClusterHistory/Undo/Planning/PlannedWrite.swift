@@ -30,7 +30,7 @@ struct PlannedWrite {
 
   var action: UndoStep.Action { target == nil ? .delete : live == nil ? .create : .update }
 
-  func step(_ reader: HistoryReader) -> UndoStep {
+  func undoStep(_ reader: HistoryReader) -> UndoStep {
     let apiVersion = (target ?? live?.json)?["apiVersion"]?.string ?? key.kind.apiVersion
     // A stored value is not trusted to name a path.
     let version = PercentEncoding.encoded(String(apiVersion.split(byte: "/").last ?? ""))
@@ -43,13 +43,13 @@ struct PlannedWrite {
     ]
     var (object, fields) = (target, [FieldChange]())
     if let live, let target {
-      fields = FieldChange.declared(from: live.json, to: target)
-      object?.edit("metadata") { $0["resourceVersion"] = resourceVersion }
+      fields = FieldChange.declaredChanges(from: live.json, to: target)
+      object?.editMember("metadata") { $0["resourceVersion"] = resourceVersion }
     }
     return UndoStep(
       action: action, path: "\(collection)/\(PercentEncoding.encoded(key.name))",
       body: object.map(JSONValue.object) ?? deleteOptions, managedFields: managedFields,
-      reference: reader.reference(to: key), resource: key.kind.qualifiedPlural,
+      reference: reader.kubectlName(to: key), resource: key.kind.qualifiedPlural,
       namespace: key.namespace, name: key.name, fields: fields.map { $0.json(of: key.kind) })
   }
 }

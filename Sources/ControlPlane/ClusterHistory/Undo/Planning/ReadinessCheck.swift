@@ -12,21 +12,21 @@ struct ReadinessCheck {
   private(set) var problems: [String] = []
   /// The workloads that had ready pods.
   private(set) var workloads: Set<ObjectKey> = []
-  private let selection: UndoSelection
+  private let selection: ChangesToUndo
   private let reader: HistoryReader
 
-  init(_ selection: UndoSelection, _ reader: HistoryReader) {
+  init(_ selection: ChangesToUndo, _ reader: HistoryReader) {
     (self.selection, self.reader) = (selection, reader)
   }
 
-  mutating func check(_ key: ObjectKey, _ live: StoredObject?) throws {
+  mutating func checkReadiness(_ key: ObjectKey, _ live: StoredObject?) throws {
     let collection = Bytes(key.kind.directory)
     guard key.kind == .persistentVolumeClaim || WorkloadStatus.collections.contains(collection)
     else { return }
-    let earlier = try selection.versionsBefore(key).map(reader.stored)
+    let earlier = try selection.versionsBefore(key).map(reader.storedObject)
     if key.kind == .persistentVolumeClaim {
       let wasBound = earlier.contains {
-        ObjectMeta(of: $0).annotations[Restoration.boundAnnotation] != nil
+        ObjectMeta(of: $0).annotations[ObjectRestoration.boundAnnotation] != nil
       }
       if wasBound, let live { checkClaim(live, at: key) }
       return
@@ -43,11 +43,11 @@ struct ReadinessCheck {
     let expected = min(count, now.desired)
     if now.ready < expected {
       let replicaFailure = AppsV1.Deployment(object).status.conditions["ReplicaFailure"]?.message
-      report(key, "\(now.ready) of \(expected) pods are ready", cause: replicaFailure)
+      recordUnready(key, "\(now.ready) of \(expected) pods are ready", cause: replicaFailure)
     } else if !now.isCurrent
       || before.isRolledOut && !now.isRolledOut && Self.updatesAllPods(object)
     {
-      report(key, "its rollout has not finished", cause: nil)
+      recordUnready(key, "its rollout has not finished", cause: nil)
     }
   }
 
@@ -68,7 +68,7 @@ struct ReadinessCheck {
           $0.kind == "Pod" && $0.name.split(atLast: "-")?.0 == key.name[...]
         }
     }
-    if isPending { report(key, "a scale-down can still delete one of its claims", cause: nil) }
+    if isPending { recordUnready(key, "a scale-down can still delete one of its claims", cause: nil) }
   }
 
   private mutating func checkClaim(_ live: StoredObject, at key: ObjectKey) {
@@ -85,7 +85,7 @@ struct ReadinessCheck {
         || selection.firstEntries[volumeKey] != nil
     else {
       return problems.append(
-        "\(reader.title(of: key)): its volume \(volumeKey.name) is not available")
+        "\(reader.displayName(of: key)): its volume \(volumeKey.name) is not available")
     }
     let messages = reader.request.view.events(about: key.name, in: key.namespace).map(
       CoreV1.Event.init
@@ -95,12 +95,12 @@ struct ReadinessCheck {
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))
-      return report(key, "it is not bound to its volume", cause: mayRead ? messages.last : nil)
+      return recordUnready(key, "it is not bound to its volume", cause: mayRead ? messages.last : nil)
     }
-    problems.append("\(reader.title(of: key)): \(loss)")
+    problems.append("\(reader.displayName(of: key)): \(loss)")
   }
 
-  private mutating func report(_ key: ObjectKey, _ state: String, cause: String?) {
-    unready.append("\(reader.title(of: key)): \(state)" + (cause.map { ": \($0)" } ?? ""))
+  private mutating func recordUnready(_ key: ObjectKey, _ state: String, cause: String?) {
+    unready.append("\(reader.displayName(of: key)): \(state)" + (cause.map { ": \($0)" } ?? ""))
   }
 }

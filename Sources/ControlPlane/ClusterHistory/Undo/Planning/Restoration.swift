@@ -7,7 +7,7 @@ import Registry
 import Schemas
 
 /// Prepares the last version of a deleted object to be created again.
-struct Restoration {
+struct ObjectRestoration {
   /// Nil if the object should not be created.
   private(set) var object: JSONObject?
   private(set) var notes: [String] = []
@@ -16,7 +16,7 @@ struct Restoration {
   private(set) var retainedVolume: StoredObject?
   private let key: ObjectKey
   private let reader: HistoryReader
-  private let selection: UndoSelection
+  private let selection: ChangesToUndo
   private let deletion: HistoryIndex.Entry
 
   /// A controller creates its objects of these kinds again.
@@ -30,7 +30,7 @@ struct Restoration {
 
   init(
     of last: JSONObject, at key: ObjectKey, deletion: HistoryIndex.Entry,
-    _ selection: UndoSelection, _ reader: HistoryReader
+    _ selection: ChangesToUndo, _ reader: HistoryReader
   ) throws {
     (self.key, self.reader, self.selection, self.deletion) = (key, reader, selection, deletion)
     let meta = ObjectMeta(of: last)
@@ -39,7 +39,7 @@ struct Restoration {
       notes.append("it belonged to one pod, so it is not restored")
       return
     }
-    if key.kind == .configMap, key.name == PodSources.rootCertificates { return }
+    if key.kind == .configMap, key.name == PodConfigSources.rootCertificates { return }
     guard !DeclaredContent.isFinished(last, in: Bytes(key.kind.directory)) else {
       notes.append("it had finished, so it is not created and run again")
       return
@@ -48,15 +48,15 @@ struct Restoration {
       problems.append("it may have finished during a gap in the history, so it is not run again")
       return
     }
-    var restored = AnyKind.Object(DeclaredContent.of(last))
-    restored.json.edit("metadata") { $0 = $0.without("uid", "creationTimestamp") }
-    restored.metadata.ownerReferences = Self.existing(
+    var restored = AnyKind.Object(DeclaredContent.declaredFields(last))
+    restored.json.editMember("metadata") { $0 = $0.without("uid", "creationTimestamp") }
+    restored.metadata.ownerReferences = Self.currentOwnerReferences(
       restored.metadata.ownerReferences, of: key, in: view)
     if key.kind == .namespace, hasDeletedClaims {
       restored.metadata.annotations[VolumeRecovery.ownerAnnotation] =
-        VolumeRecovery.owner(ofNamespace: meta)
+        VolumeRecovery.ownerUID(ofNamespace: meta)
     }
-    object = try adjusted(restored.json)
+    object = try adjustedForRecreation(restored.json)
     if key.kind.isCustom { try restoreStatus() }
   }
 
@@ -77,8 +77,8 @@ struct Restoration {
     guard hasSubresource == false else {
       return notes.append("it starts without a status, so its operator may repeat finished work")
     }
-    guard let last = deletion.operation == .terminate ? deletion : reader.replaced(by: deletion),
-      let status = try reader.stored(last)["status"]
+    guard let last = deletion.operation == .terminate ? deletion : reader.versionReplaced(by: deletion),
+      let status = try reader.storedObject(last)["status"]
     else { return }
     object?["status"] = status
     notes.append("it gets the status that it had at \(last.time.rfc3339)")
@@ -88,12 +88,12 @@ struct Restoration {
   private func lastVersion(of key: ObjectKey) throws -> JSONObject? {
     try view[key]?.json
       ?? reader.index.versions(from: reader.index.entry(of: StoreKey.object(key).bytes))
-      .first { $0.operation != .remove }.map(reader.stored)
+      .first { $0.operation != .remove }.map(reader.storedObject)
   }
 
   /// Returns references to the owners' current objects. A reference to a missing owner would make
   /// the garbage collector delete the object again.
-  static func existing(_ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView)
+  static func currentOwnerReferences(_ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView)
     -> [MetaV1.OwnerReference]
   {
     // A StatefulSet makes a pod the owner of a claim only to delete the claim with it.
@@ -118,13 +118,13 @@ struct Restoration {
     }
   }
 
-  private mutating func adjusted(_ json: JSONObject) throws -> JSONObject? {
+  private mutating func adjustedForRecreation(_ json: JSONObject) throws -> JSONObject? {
     switch key.kind {
-    case .job: return job(json)
-    case .pod: return try pod(json)
-    case .service: return service(json)
-    case .persistentVolumeClaim: return try claim(json)
-    case .persistentVolume: return try volume(json)
+    case .job: return adjustedJob(json)
+    case .pod: return try adjustedPod(json)
+    case .service: return adjustedService(json)
+    case .persistentVolumeClaim: return try adjustedClaim(json)
+    case .persistentVolume: return try adjustedVolume(json)
     case .secret where CoreV1.Secret(json).type == "kubernetes.io/service-account-token":
       notes.append("it gets a new token")
       var secret = AnyKind.Object(json.without("data"))
@@ -134,7 +134,7 @@ struct Restoration {
     }
   }
 
-  private mutating func job(_ json: JSONObject) -> JSONObject {
+  private mutating func adjustedJob(_ json: JSONObject) -> JSONObject {
     notes.append("it had not finished, so it starts again from the beginning")
     var job = BatchV1.Job(json)
     guard job.spec.manualSelector != true else { return json }
@@ -147,16 +147,16 @@ struct Restoration {
   }
 
   /// The pod is scheduled again, unless it was created for one node.
-  private func pod(_ json: JSONObject) throws -> JSONObject {
+  private func adjustedPod(_ json: JSONObject) throws -> JSONObject {
     let creation = reader.index.versions(from: deletion).first { $0.operation == .create }
     var pod = CoreV1.Pod(json)
     pod.spec.json = pod.spec.json.without("ephemeralContainers", "priority")
-    if let creation { pod.spec.nodeName = CoreV1.Pod(try reader.stored(creation)).spec.nodeName }
+    if let creation { pod.spec.nodeName = CoreV1.Pod(try reader.storedObject(creation)).spec.nodeName }
     return pod.json
   }
 
   /// The Service keeps its addresses and node ports, unless another one has them by now.
-  private mutating func service(_ json: JSONObject) -> JSONObject {
+  private mutating func adjustedService(_ json: JSONObject) -> JSONObject {
     var service = CoreV1.Service(json)
     let others = view.objects(.service).filter { $0.objectKey != key }.map {
       CoreV1.Service($0).spec
@@ -176,7 +176,7 @@ struct Restoration {
     return service.json
   }
 
-  private mutating func volume(_ json: JSONObject) throws -> JSONObject? {
+  private mutating func adjustedVolume(_ json: JSONObject) throws -> JSONObject? {
     var volume = CoreV1.PersistentVolume(json)
     // The last reclaim policy determines whether the data still exists.
     let last = CoreV1.PersistentVolume(try lastVersion(of: key) ?? json)
@@ -200,7 +200,7 @@ struct Restoration {
     return nil
   }
 
-  private mutating func claim(_ json: JSONObject) throws -> JSONObject {
+  private mutating func adjustedClaim(_ json: JSONObject) throws -> JSONObject {
     var claim = CoreV1.PersistentVolumeClaim(json)
     let name = claim.spec.volumeName
     guard claim.metadata.annotations[Self.boundAnnotation] != nil else { return json }
@@ -236,7 +236,7 @@ struct Restoration {
     if let owner = volume.metadata.annotations[VolumeRecovery.ownerAnnotation],
       case let namespaceKey = ObjectKey(.namespace, name: key.namespace),
       selection.firstEntries[namespaceKey] == nil, let namespace = view[namespaceKey],
-      !namespace.meta.isBeingDeleted, VolumeRecovery.owner(ofNamespace: namespace.meta) != owner
+      !namespace.meta.isBeingDeleted, VolumeRecovery.ownerUID(ofNamespace: namespace.meta) != owner
     {
       problems.append(
         "its data belongs to an earlier namespace of this name, so it stays Pending until you run "

@@ -11,7 +11,7 @@ import Registry
 struct UndoPlanner {
   private(set) var plan: UndoPlan
   private let reader: HistoryReader
-  private let selection: UndoSelection
+  private let selection: ChangesToUndo
   private var writes: [PlannedWrite] = []
   /// The writes that let retained volumes bind to their restored claims.
   private var reservations: [ObjectKey: PlannedWrite] = [:]
@@ -19,22 +19,22 @@ struct UndoPlanner {
 
   init(_ reader: HistoryReader) throws {
     self.reader = reader
-    selection = try UndoSelection(reader)
+    selection = try ChangesToUndo(reader)
     readiness = ReadinessCheck(selection, reader)
     plan = UndoPlan(id: selection.tag.id, tag: selection.tag.text, until: selection.until)
     (plan.notes, plan.problems) = (selection.notes, selection.problems)
-    plan.terminating = selection.remainingDependents.map(reader.title)
+    plan.terminating = selection.remainingDependents.map(reader.displayName)
     for (key, entry) in selection.firstEntries.sorted(by: { $0.value.position < $1.value.position })
     where !key.containers.contains(where: isDeletedByThisUndo) {
-      try add(ObjectUndo(key, from: entry.revision, selection, reader))
+      try planWrites(ObjectUndo(key, from: entry.revision, selection, reader))
     }
     let losses = DataLossCheck(writes, selection, reader)
     let later = losses.awaitingBinding.union(reservations.keys)
-    plan.deferred = writes.filter { later.contains($0.key) }.map { $0.step(reader) }
+    plan.deferred = writes.filter { later.contains($0.key) }.map { $0.undoStep(reader) }
     writes = (writes.filter { !later.contains($0.key) } + reservations.values).sorted {
       $0.order < $1.order
     }
-    plan.steps = writes.map { $0.step(reader) }
+    plan.steps = writes.map { $0.undoStep(reader) }
     plan.conflicts += losses.conflicts
     plan.problems += readiness.problems
     plan.unready = readiness.unready
@@ -53,13 +53,13 @@ struct UndoPlanner {
   private func isDeletedByThisUndo(_ key: ObjectKey) -> Bool {
     reader.index.versions(from: reader.entry(of: key, at: reader.request.revision))
       .prefix { !$0.operation.leavesActive }.contains {
-        selection.isOwn($0) && !selection.contains($0)
+        selection.isMadeByThisUndo($0) && !selection.includesChange($0)
       }
   }
 
-  private mutating func add(_ undo: ObjectUndo) throws {
-    let (key, title) = (undo.key, reader.title(of: undo.key))
-    if key.kind == .pod, let live = undo.live, Restoration.isRegenerated(.pod, live.meta) {
+  private mutating func planWrites(_ undo: ObjectUndo) throws {
+    let (key, title) = (undo.key, reader.displayName(of: undo.key))
+    if key.kind == .pod, let live = undo.live, ObjectRestoration.isRegenerated(.pod, live.meta) {
       if key == reader.named { plan.problems.append("\(title): a controller manages it") }
       return
     }
@@ -80,12 +80,12 @@ struct UndoPlanner {
     }
     var target = undo.target
     if let last = target, let deletion = undo.deletion {
-      guard let restored = try restore(last, undo, deletion) else { return }
+      guard let restored = try restoredObject(last, undo, deletion) else { return }
       target = restored
     } else if let updated = target {
       target = withCurrentOwners(updated, undo)
     }
-    if target != nil { try readiness.check(key, undo.live) }
+    if target != nil { try readiness.checkReadiness(key, undo.live) }
     switch (undo.live, target) {
     case (nil, nil): return
     case (let live?, let target?):
@@ -94,7 +94,7 @@ struct UndoPlanner {
         plan.recovering.append(
           "/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")
       }
-      if FieldChange.declared(from: live.json, to: target).isEmpty { return }
+      if FieldChange.declaredChanges(from: live.json, to: target).isEmpty { return }
     case (.some, nil): break
     case (nil, .some):
       let advice =
@@ -110,17 +110,17 @@ struct UndoPlanner {
   }
 
   /// Returns the object to write instead of a deleted one, or nil if there is none.
-  private mutating func restore(
+  private mutating func restoredObject(
     _ last: JSONObject, _ undo: ObjectUndo, _ deletion: HistoryIndex.Entry
   )
     throws -> JSONObject?
   {
-    let title = reader.title(of: undo.key)
-    let restoration = try Restoration(of: last, at: undo.key, deletion: deletion, selection, reader)
+    let title = reader.displayName(of: undo.key)
+    let restoration = try ObjectRestoration(of: last, at: undo.key, deletion: deletion, selection, reader)
     guard let live = undo.live else {
       plan.notes += restoration.notes.map { "\(title): \($0)" }
       plan.problems += restoration.problems.map { "\(title): \($0)" }
-      if let volume = restoration.retainedVolume { reserve(volume, for: title) }
+      if let volume = restoration.retainedVolume { reserveVolume(volume, for: title) }
       return restoration.object
     }
     guard var object = restoration.object else { return nil }
@@ -132,13 +132,13 @@ struct UndoPlanner {
       return nil
     }
     for field in ["clusterIP", "clusterIPs"] where undo.key.kind == .service {
-      object.edit("spec") { $0[field] = live.json["spec"]?[field] }
+      object.editMember("spec") { $0[field] = live.json["spec"]?[field] }
     }
     return object
   }
 
   /// A released volume names the UID of its deleted claim, which keeps the new one from binding.
-  private mutating func reserve(_ stored: StoredObject, for claim: String) {
+  private mutating func reserveVolume(_ stored: StoredObject, for claim: String) {
     let key = ObjectKey(.persistentVolume, name: stored.meta.name)
     guard
       ["get", "update"].allSatisfy({
@@ -167,7 +167,7 @@ struct UndoPlanner {
     }
     var owners = desired.filter { present.contains($0.uid) }
     let added = desired.filter { !present.contains($0.uid) } + undo.formerOwners
-    for owner in Restoration.existing(added, of: undo.key, in: view)
+    for owner in ObjectRestoration.currentOwnerReferences(added, of: undo.key, in: view)
     where !owners.contains(where: { $0.uid == owner.uid }) {
       owners.append(owner)
     }

@@ -6,7 +6,7 @@ import ReconcilerKit
 import Registry
 
 /// The changes that an undo reverts: those that the request names, and the deletions they caused.
-struct UndoSelection {
+struct ChangesToUndo {
   typealias Entry = HistoryIndex.Entry
 
   private var entries: [Int32: Entry] = [:]
@@ -31,28 +31,28 @@ struct UndoSelection {
     let parameters = ["resource", "namespace", "name", "user", "since", "revision", "id"]
       .map { request[$0] ?? "" }
     let command = CRC32C.checksum(Bytes((parameters + [request.user]).joined(separator: "\n")))
-    until = try reader.revision("until") ?? request.revision
+    until = try reader.revisionParameter("until") ?? request.revision
     let id = CRC32C.checksum(Bytes("\(command) \(until) \(reader.now.milliseconds)"))
-    tag = UndoTag(id: Int64(id), since: try reader.revision("since") ?? 0, command: Int64(command))
-    if let running = request["tag"].flatMap({ UndoTag.of(Bytes($0)) }) {
+    tag = UndoTag(id: Int64(id), since: try reader.revisionParameter("since") ?? 0, command: Int64(command))
+    if let running = request["tag"].flatMap({ UndoTag.parse(Bytes($0)) }) {
       tag = running
-    } else if let interrupted = interruptedRun() {
+    } else if let interrupted = interruptedUndoTag() {
       tag = interrupted
       notes.append("this continues undo \(tag.id), which did not finish")
     }
-    for entry in try requested() { select(entry) }
+    for entry in try requestedChanges() { selectChange(entry) }
     if entries.isEmpty, request["since"] != nil {
       notes.append(
         "no change by \(request["user"] ?? "a user") matches; check with 'keelson history'")
     }
-    try selectConsequences()
+    try selectCascadingDeletions()
     reportEarlierDeletions()
   }
 
-  func contains(_ entry: Entry) -> Bool { entries[entry.position] != nil }
+  func includesChange(_ entry: Entry) -> Bool { entries[entry.position] != nil }
 
   /// Whether this undo, or an earlier run of the same command, made a change.
-  func isOwn(_ entry: Entry) -> Bool { reader.undoTag(of: entry)?.command == tag.command }
+  func isMadeByThisUndo(_ entry: Entry) -> Bool { reader.undoTag(of: entry)?.command == tag.command }
 
   /// Returns the revision before the first selected change of an object or its namespace. The pods
   /// of a namespace are deleted before their workloads.
@@ -84,7 +84,7 @@ struct UndoSelection {
 
   private var index: HistoryIndex { reader.index }
 
-  private func interruptedRun() -> UndoTag? {
+  private func interruptedUndoTag() -> UndoTag? {
     let oldest = reader.now.milliseconds - Self.resumableMilliseconds
     for entry in index.entries.reversed() {
       guard entry.time.milliseconds > oldest else { break }
@@ -96,17 +96,17 @@ struct UndoSelection {
     return nil
   }
 
-  private mutating func requested() throws -> [Entry] {
+  private mutating func requestedChanges() throws -> [Entry] {
     let reader = reader
     if reader.named != nil { _ = try reader.namedObject() }
-    if let id = try reader.number("id") {
-      return try existing("undo with the ID \(id)", index.entries(after: 0, through: until)) {
+    if let id = try reader.integerParameter("id") {
+      return try requireMatchingChanges("undo with the ID \(id)", index.entries(after: 0, through: until)) {
         reader.undoTag(of: $0)?.id == id
       }
     }
-    if let revision = try reader.number("revision") {
+    if let revision = try reader.integerParameter("revision") {
       let found = index.entries(after: revision - 1, through: revision)
-      return try existing("matching change at revision \(revision)", found) { _ in true }
+      return try requireMatchingChanges("matching change at revision \(revision)", found) { _ in true }
     }
     guard reader.request["since"] != nil else { return try lastChange() }
     if reader.request["since"].flatMap({ Int64($0) }) != nil {
@@ -123,7 +123,7 @@ struct UndoSelection {
     }
   }
 
-  private func existing(
+  private func requireMatchingChanges(
     _ description: String, _ candidates: ArraySlice<Entry>, _ matches: (Entry) -> Bool
   )
     throws -> [Entry]
@@ -144,32 +144,32 @@ struct UndoSelection {
       let isDeleted = !entry.operation.leavesActive && reader.request["user"] == nil
       guard isByRequestedUser(entry) || isDeleted else { continue }
       if entry.operation == .create, let id = reader.undoTag(of: entry)?.id {
-        notes.append("undo \(id) restored \(reader.title(of: key)); to revert it, use --id \(id)")
-      } else if try isOperatorMetadata(entry) {
+        notes.append("undo \(id) restored \(reader.displayName(of: key)); to revert it, use --id \(id)")
+      } else if try isOperatorMetadataChange(entry) {
         if !hasSkipped {
           notes.append("not reverted: " + reader.describe(entry, as: "changed only metadata"))
         }
         hasSkipped = true
       } else if entry.operation == .create {
-        return creation(entry, of: key)
+        return changesForCreation(entry, of: key)
       } else {
         notes.append(
           reader.describe(entry, as: entry.operation == .update ? "changed it" : "deleted it"))
         return [entry]
       }
     }
-    notes.append("the history has no change of \(reader.title(of: key)) by a user")
+    notes.append("the history has no change of \(reader.displayName(of: key)) by a user")
     return []
   }
 
   /// Whether another service account changed only metadata, as operators do in response to the
   /// change that the user wants to undo.
-  private func isOperatorMetadata(_ entry: Entry) throws -> Bool {
+  private func isOperatorMetadataChange(_ entry: Entry) throws -> Bool {
     guard entry.operation == .update, reader.request["user"] == nil, isByOperator(entry),
-      reader.undoTag(of: entry) == nil, let previous = reader.replaced(by: entry)
+      reader.undoTag(of: entry) == nil, let previous = reader.versionReplaced(by: entry)
     else { return false }
-    return try reader.declared(entry).without("metadata")
-      == reader.declared(previous).without("metadata")
+    return try reader.declaredFields(entry).without("metadata")
+      == reader.declaredFields(previous).without("metadata")
   }
 
   private func isByOperator(_ entry: Entry) -> Bool {
@@ -178,7 +178,7 @@ struct UndoSelection {
   }
 
   /// Returns what to revert if the last change of the named object is its creation.
-  private mutating func creation(_ entry: Entry, of key: ObjectKey) -> [Entry] {
+  private mutating func changesForCreation(_ entry: Entry, of key: ObjectKey) -> [Entry] {
     let deletion = index.versions(from: index.previous(entry)).first(where: reader.isUndoable)
     var message = reader.describe(entry, as: "created it")
     if let deletion, reader.mayRead(deletion) {
@@ -191,7 +191,7 @@ struct UndoSelection {
       notes.append(message)
       return [entry]
     }
-    problems.append("\(reader.title(of: key)): an undo by name does not delete it; \(message)")
+    problems.append("\(reader.displayName(of: key)): an undo by name does not delete it; \(message)")
     return []
   }
 
@@ -217,7 +217,7 @@ struct UndoSelection {
       }
     guard let first = earlier.last else { return }
     let names =
-      earlier.prefix(5).compactMap(reader.key).map(reader.reference)
+      earlier.prefix(5).compactMap(reader.key).map(reader.kubectlName)
       + (earlier.count > 5 ? ["..."] : [])
     notes.append(
       "the same user deleted \(names.joined(separator: ", ")) just before; to restore everything, "
@@ -229,7 +229,7 @@ struct UndoSelection {
     return !origin.isController && reader.request["user"].map { Bytes($0) == origin.user } ?? true
   }
 
-  private mutating func select(_ entry: Entry) {
+  private mutating func selectChange(_ entry: Entry) {
     guard reader.isUndoable(entry) else { return }
     if reader.mayRead(entry), let key = reader.key(of: entry) {
       if entry.position < firstEntries[key]?.position ?? .max { firstEntries[key] = entry }
@@ -242,12 +242,12 @@ struct UndoSelection {
 
   /// Selects the deletions caused by deleting a namespace, a CRD or an owner, regardless of their
   /// author, and by scaling down a StatefulSet.
-  private mutating func selectConsequences() throws {
+  private mutating func selectCascadingDeletions() throws {
     let deletions = entries.values.filter {
       !$0.operation.leavesActive || reader.key(of: $0)?.kind == .statefulSet
     }
     guard let first = deletions.map(\.revision).min() else { return }
-    let collector = WriteOrigin.client(ofController: "garbage-collector")
+    let collector = WriteOrigin.clientName(ofController: "garbage-collector")
     // By operator and namespace: the last write to a selected object that is being deleted.
     var finalizations: [[Bytes]: Int64] = [:]
     // After this time, only the garbage collector's deletions are read to find their owners.
@@ -259,19 +259,19 @@ struct UndoSelection {
       if key.containers.contains(where: { selectedDeletion(of: $0, at: entry.revision) != nil })
         || finalizations[[origin.user, Bytes(key.namespace)]] ?? 0 > entry.revision
       {
-        select(entry)
+        selectChange(entry)
       }
-      guard contains(entry) || origin.client == collector || entry.time.milliseconds <= cleanupEnd,
-        let previous = reader.replaced(by: entry)
+      guard includesChange(entry) || origin.client == collector || entry.time.milliseconds <= cleanupEnd,
+        let previous = reader.versionReplaced(by: entry)
       else { continue }
-      let meta = ObjectMeta(of: try reader.stored(previous))
-      if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { select(entry) }
+      let meta = ObjectMeta(of: try reader.storedObject(previous))
+      if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { selectChange(entry) }
       for pod in meta.owners where pod.kind == "Pod" && key.kind == .persistentVolumeClaim {
         if try wasRemovedByScaleDown(pod.name, in: key.namespace, by: entry.revision) {
-          select(entry)
+          selectChange(entry)
         }
       }
-      guard contains(entry) else { continue }
+      guard includesChange(entry) else { continue }
       deletedUIDs.insert(meta.uid)
       let later = index.versions(from: index.entry(of: index.key(of: entry))).prefix {
         $0.revision > entry.revision
@@ -294,24 +294,24 @@ struct UndoSelection {
     }
     let key = ObjectKey(.statefulSet, namespace: namespace, name: String(name))
     func hasOrdinal(_ version: Entry?) throws -> Bool {
-      let spec = try version.map(reader.stored).map(AppsV1.StatefulSet.init)?.spec
+      let spec = try version.map(reader.storedObject).map(AppsV1.StatefulSet.init)?.spec
       let start = max(0, spec?.ordinals?.start ?? 0)
       return ordinal >= start && Int64(ordinal) - start < spec?.replicas ?? 0
     }
     let removal = try index.versions(from: reader.entry(of: key, at: revision)).first {
-      try !hasOrdinal($0) && hasOrdinal(reader.replaced(by: $0))
+      try !hasOrdinal($0) && hasOrdinal(reader.versionReplaced(by: $0))
     }
-    return removal.map(contains) ?? false
+    return removal.map(includesChange) ?? false
   }
 
   private func selectedDeletion(of key: ObjectKey, at revision: Int64) -> Entry? {
     index.versions(from: reader.entry(of: key, at: revision))
-      .prefix { !$0.operation.leavesActive }.first(where: contains)
+      .prefix { !$0.operation.leavesActive }.first(where: includesChange)
   }
 }
 
 extension HistoryReader {
-  func undoTag(of entry: Entry) -> UndoTag? { UndoTag.of(index.origin(of: entry).client) }
+  func undoTag(of entry: Entry) -> UndoTag? { UndoTag.parse(index.origin(of: entry).client) }
 
   /// Whether an entry can be undone. Only the first write of a deletion can. The deletion of a
   /// managed pod cannot, because its controller replaces it.

@@ -20,7 +20,7 @@ struct UnfinishedRollout {
       let entry = reader.entry(of: key, at: revision),
       entry.operation.leavesActive
     else { return }
-    let object = try reader.stored(entry)
+    let object = try reader.storedObject(entry)
     if key.kind == .statefulSet {
       try addRevision(of: AppsV1.StatefulSet(object), entry)
     } else if AppsV1.Deployment(object).spec.paused || !WorkloadStatus(object).isRolledOut
@@ -41,7 +41,7 @@ struct UnfinishedRollout {
       guard let entry = reader.index.entry(of: object, at: revision), entry.operation.leavesActive,
         reader.mayRead(entry), let key = reader.key(of: entry)
       else { continue }
-      var set = AppsV1.ReplicaSet(try reader.stored(entry).without("status"))
+      var set = AppsV1.ReplicaSet(try reader.storedObject(entry).without("status"))
       guard ObjectMeta(of: set.json).controller?.uid == owner.uid, set.spec.replicas != 0 else {
         continue
       }
@@ -51,7 +51,7 @@ struct UnfinishedRollout {
       active[key] = set.json
     }
     for (key, set) in active where deployment.spec.paused || active.count > 1 {
-      create(set, at: key)
+      planCreation(set, at: key)
     }
   }
 
@@ -64,18 +64,18 @@ struct UnfinishedRollout {
       return problem = "its rollout had not finished, and now all pods get the newest template"
     }
     for version in reader.index.versions(from: entry) where reader.mayRead(version) {
-      let earlier = try reader.stored(version)
+      let earlier = try reader.storedObject(version)
       guard WorkloadStatus(earlier).isCurrent,
         AppsV1.StatefulSet(earlier).status.updateRevision == name
       else { continue }
       let key = ObjectKey(.controllerRevision, namespace: set.metadata.namespace, name: name)
-      return create(RestoredRevision.json(named: name, of: earlier), at: key)
+      return planCreation(RestoredRevision.makeRevisionJSON(named: name, of: earlier), at: key)
     }
     problem =
       "the history lacks the template of the pods below its partition, so they get the newest one"
   }
 
-  private mutating func create(_ object: JSONObject, at key: ObjectKey) {
+  private mutating func planCreation(_ object: JSONObject, at key: ObjectKey) {
     guard reader.request.view[key] == nil else { return }
     guard reader.request.allows(AccessAttributes("create", key.kind, in: key.namespace)) else {
       return problem =

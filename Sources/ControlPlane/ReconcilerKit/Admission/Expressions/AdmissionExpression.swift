@@ -33,16 +33,16 @@ public struct AdmissionExpression: Sendable {
     }
     variables = scope.indexes(of: expression.variables)
     guard resultTypes.isEmpty || resultTypes.contains(expression.type) else {
-      let names = resultTypes.map(Self.name).joined(separator: " ")
+      let names = resultTypes.map(Self.typeName).joined(separator: " ")
       let expected = resultTypes.count == 1 ? names : "one of [\(names)]"
       compiled = .failure(
-        .wrongType("must evaluate to \(expected) but got \(Self.name(expression.type))"))
+        .wrongType("must evaluate to \(expected) but got \(Self.typeName(expression.type))"))
       return
     }
     compiled = .success(expression)
   }
 
-  private static func name(_ type: CELType) -> String {
+  private static func typeName(_ type: CELType) -> String {
     type == .null ? "null_type" : type.description
   }
 

@@ -7,7 +7,7 @@ import CEL
 /// variables it reads, and only those are evaluated.
 struct ExpressionScope {
   private(set) var declared: [String: CELType]
-  var library = Library.admission
+  var library = FunctionLibrary.admission
   private var variableIndexes: [String: Int] = [:]
   private var variableTypes: [String: CELType] = [:]
 
@@ -31,13 +31,13 @@ struct ExpressionScope {
   }
 
   /// Declares `variables`, initially without fields.
-  mutating func declareVariablesObject() { declared["variables"] = Self.variables([:]) }
+  mutating func declareVariablesObject() { declared["variables"] = Self.variablesType([:]) }
 
   mutating func declare(variable name: String, _ type: CELType, at index: Int) {
     // Otherwise the old type would share the dictionary, and each variable would copy it.
     declared["variables"] = nil
     variableTypes[name] = type
-    declared["variables"] = Self.variables(variableTypes)
+    declared["variables"] = Self.variablesType(variableTypes)
     declared["variables.\(name)"] = type
     variableIndexes["variables.\(name)"] = index
   }
@@ -48,13 +48,13 @@ struct ExpressionScope {
       ? variableIndexes.map(\.value) : names.compactMap { variableIndexes[$0] }).sorted()
   }
 
-  private static func variables(_ fields: [String: CELType]) -> CELType {
+  private static func variablesType(_ fields: [String: CELType]) -> CELType {
     .object(name: "kubernetes.variables", fields: fields)
   }
 
   // MARK: - Kubernetes' types
 
-  private static func type(
+  private static func objectType(
     _ name: String, stringFields: [String], _ others: [String: CELType] = [:]
   ) -> CELType {
     var fields = others
@@ -63,12 +63,12 @@ struct ExpressionScope {
   }
 
   private static let request: CELType = {
-    let kind = type("GroupVersionKind", stringFields: ["group", "version", "kind"])
-    let resource = type("GroupVersionResource", stringFields: ["group", "version", "resource"])
-    let user = type(
+    let kind = objectType("GroupVersionKind", stringFields: ["group", "version", "kind"])
+    let resource = objectType("GroupVersionResource", stringFields: ["group", "version", "resource"])
+    let user = objectType(
       "UserInfo", stringFields: ["username", "uid"],
       ["groups": .list(.string), "extra": .map(.string, .list(.string))])
-    return type(
+    return objectType(
       "AdmissionRequest",
       stringFields: ["subResource", "requestSubResource", "name", "namespace", "operation"],
       [
@@ -78,7 +78,7 @@ struct ExpressionScope {
   }()
 
   private static let namespace: CELType = {
-    let metadata = type(
+    let metadata = objectType(
       "NamespaceMetadata",
       stringFields: ["name", "generateName", "namespace", "uid", "resourceVersion"],
       [
@@ -86,12 +86,12 @@ struct ExpressionScope {
         "creationTimestamp": .dyn, "deletionTimestamp": .dyn, "deletionGracePeriodSeconds": .int,
         "generation": .int, "finalizers": .list(.string),
       ])
-    return type(
+    return objectType(
       "Namespace", stringFields: [],
       [
         "metadata": metadata,
-        "spec": type("NamespaceSpec", stringFields: [], ["finalizers": .list(.string)]),
-        "status": type("NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
+        "spec": objectType("NamespaceSpec", stringFields: [], ["finalizers": .list(.string)]),
+        "status": objectType("NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
       ])
   }()
 }

@@ -3,7 +3,7 @@ public import JSON
 import Objects
 
 /// A compiled ValidatingAdmissionPolicy or MutatingAdmissionPolicy.
-public struct Policy: Sendable {
+public struct AdmissionPolicy: Sendable {
   public let name: String
   public let filter: RequestFilter
   /// Whether a request is allowed if the policy cannot be evaluated (`failurePolicy: Ignore`).
@@ -44,7 +44,7 @@ public struct Policy: Sendable {
     isReinvoked = spec.json["reinvocationPolicy"] == "IfNeeded"
     conditions = MatchConditions(spec.json["matchConditions"], scope)
     if mutationList != nil { scope.library = .mutation }
-    variables = Self.variables(spec.variables, into: &scope)
+    variables = Self.compileVariables(spec.variables, into: &scope)
     mutations = (mutationList?.array ?? []).map { [scope] in PolicyMutation($0, scope) }
     let messageScope = scope.withoutAuthorizer
     validations = spec.validations.map { validation in
@@ -66,7 +66,7 @@ public struct Policy: Sendable {
     usesAuthorizer = conditions.usesAuthorizer || expressions.contains(where: \.usesAuthorizer)
   }
 
-  private static func variables(
+  private static func compileVariables(
     _ list: [AdmissionregistrationV1.Variable], into scope: inout ExpressionScope
   ) -> [NamedExpression] {
     if !list.isEmpty { scope.declareVariablesObject() }

@@ -29,7 +29,7 @@ public struct PolicyDecisions {
 
   /// Evaluates a policy for one binding and one of its params.
   public mutating func evaluate(
-    _ inputs: ExpressionInputs, by policy: Policy, _ binding: PolicyBinding
+    _ inputs: ExpressionInputs, by policy: AdmissionPolicy, _ binding: PolicyBinding
   ) {
     var evaluator = ExpressionEvaluator(
       inputs, variables: policy.variables, budget: ExpressionEvaluator.Budget.binding)
@@ -42,12 +42,12 @@ public struct PolicyDecisions {
       if !policy.failsOpen { applyActions(on: Failure(message: error.text), policy, binding) }
       return
     }
-    for annotation in policy.auditAnnotations { annotate(annotation, &evaluator, policy, binding) }
+    for annotation in policy.auditAnnotations { addAuditAnnotation(annotation, &evaluator, policy, binding) }
   }
 
   /// Records that a policy, or its binding if one is given, cannot be evaluated at all.
   public mutating func recordMisconfiguration(
-    _ policy: Policy, _ binding: PolicyBinding?, _ reason: String
+    _ policy: AdmissionPolicy, _ binding: PolicyBinding?, _ reason: String
   ) {
     guard !policy.failsOpen else { return }
     let message = "failed to configure \(binding == nil ? "policy" : "binding"): \(reason)"
@@ -55,13 +55,13 @@ public struct PolicyDecisions {
   }
 
   public mutating func recordMutationFailure(
-    _ policy: Policy, _ binding: PolicyBinding, _ failure: ExpressionFailure
+    _ policy: AdmissionPolicy, _ binding: PolicyBinding, _ failure: ExpressionFailure
   ) {
     if !policy.failsOpen { deny(Failure(message: failure.text), policy, binding) }
   }
 
-  public func denial(of request: AdmissionRequest) -> Denial? {
-    firstDenial.map { Denial(forbidding: request, $0.text, reason: $0.reason, includesCause: true) }
+  public func denial(of request: AdmissionRequest) -> AdmissionDenial? {
+    firstDenial.map { AdmissionDenial(forbidding: request, $0.text, reason: $0.reason, includesCause: true) }
   }
 
   public var notes: AdmissionNotes {
@@ -79,7 +79,7 @@ public struct PolicyDecisions {
 
   /// Throws only if the cost budget is exhausted.
   private static func failures(
-    of policy: Policy, _ evaluator: inout ExpressionEvaluator
+    of policy: AdmissionPolicy, _ evaluator: inout ExpressionEvaluator
   ) throws(ExpressionFailure) -> [Failure] {
     var failures: [Failure] = []
     for (index, validation) in policy.validations.enumerated() {
@@ -97,7 +97,7 @@ public struct PolicyDecisions {
   }
 
   private static func message(
-    of validation: Policy.Validation, _ evaluator: inout ExpressionEvaluator
+    of validation: AdmissionPolicy.Validation, _ evaluator: inout ExpressionEvaluator
   )
     -> String
   {
@@ -117,8 +117,8 @@ public struct PolicyDecisions {
     }
   }
 
-  private mutating func annotate(
-    _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator, _ policy: Policy,
+  private mutating func addAuditAnnotation(
+    _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator, _ policy: AdmissionPolicy,
     _ binding: PolicyBinding
   ) {
     do {
@@ -141,7 +141,7 @@ public struct PolicyDecisions {
   // MARK: - Actions
 
   private mutating func applyActions(
-    on failure: Failure, _ policy: Policy, _ binding: PolicyBinding
+    on failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding
   ) {
     if binding.actions.contains("Deny") { deny(failure, policy, binding) }
     if binding.actions.contains("Warn") {
@@ -158,14 +158,14 @@ public struct PolicyDecisions {
     ])
   }
 
-  private mutating func deny(_ failure: Failure, _ policy: Policy, _ binding: PolicyBinding?) {
+  private mutating func deny(_ failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding?) {
     guard firstDenial == nil else { return }
     firstDenial = (
       "\(Self.describe(policy, binding)) denied request: \(failure.message)", failure.reason
     )
   }
 
-  private static func describe(_ policy: Policy, _ binding: PolicyBinding?) -> String {
+  private static func describe(_ policy: AdmissionPolicy, _ binding: PolicyBinding?) -> String {
     "\(policy.kindName) '\(policy.name)'"
       + (binding.map { " with binding '\($0.name)'" } ?? "")
   }

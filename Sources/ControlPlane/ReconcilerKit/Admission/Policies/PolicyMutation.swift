@@ -19,7 +19,7 @@ public struct PolicyMutation: Sendable {
 
   /// Returns the mutated object. `inputs` must have been built from `object`.
   public func apply(
-    to object: JSONObject, of kind: Kind, _ inputs: ExpressionInputs, in policy: Policy
+    to object: JSONObject, of kind: Kind, _ inputs: ExpressionInputs, in policy: AdmissionPolicy
   )
     throws(ExpressionFailure) -> JSONObject
   {
@@ -35,10 +35,10 @@ public struct PolicyMutation: Sendable {
     let result = try isJSONPatch ? patch(object, by: change) : merge(change, into: object, of: kind)
     let type = kind.isCustom ? nil : Schema.kubernetes.type(of: kind)
     // Otherwise a misspelled field, such as a security setting, would be dropped silently.
-    if let type, let mutated = result.object, SchemaCheck.pruned(mutated, type: type) != mutated,
-      SchemaCheck.pruned(object, type: type) == object
+    if let type, let mutated = result.object, SchemaValidator.pruned(mutated, type: type) != mutated,
+      SchemaValidator.pruned(object, type: type) == object
     {
-      let problems = SchemaCheck.problems(in: mutated, type: type, requiresFields: false)
+      let problems = SchemaValidator.problems(in: mutated, type: type, requiresFields: false)
       throw ExpressionFailure(
         text: "the mutation sets a field that \(kind.name) does not have: "
           + problems.map(\.path).joined(separator: ", "))

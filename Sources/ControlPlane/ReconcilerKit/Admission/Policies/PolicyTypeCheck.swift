@@ -12,14 +12,14 @@ public enum PolicyTypeCheck {
 
   /// Returns the policy's `status.typeChecking`.
   public static func status(of json: JSONObject, among types: APITypes = APITypes()) -> JSONValue {
-    let untyped = Policy(json)
+    let untyped = AdmissionPolicy(json)
     let params = untyped.paramKind.flatMap {
       types.table.resource(apiVersion: $0.apiVersion, kind: $0.name)
     }
     let typed = kinds(of: untyped, among: types).map { kind in
-      (kind, Policy(json, object: type(of: kind), params: params.map { type(of: $0.kind) } ?? .dyn))
+      (kind, AdmissionPolicy(json, object: celType(of: kind), params: params.map { celType(of: $0.kind) } ?? .dyn))
     }
-    let fields: [(String, (Policy.Validation) -> AdmissionExpression?)] = [
+    let fields: [(String, (AdmissionPolicy.Validation) -> AdmissionExpression?)] = [
       ("expression", \.expression), ("messageExpression", \.messageExpression),
     ]
     var warnings: [JSONValue] = []
@@ -44,36 +44,36 @@ public enum PolicyTypeCheck {
     return warnings.isEmpty ? [:] : ["expressionWarnings": .array(warnings)]
   }
 
-  private static func kinds(of policy: Policy, among types: APITypes) -> [Kind] {
+  private static func kinds(of policy: AdmissionPolicy, among types: APITypes) -> [Kind] {
     let named = types.table.resources.map(\.kind).filter(policy.filter.matchesExplicitly)
     let sorted = named.sorted { ($0.group, $0.version, $0.name) < ($1.group, $1.version, $1.name) }
     return Array(sorted.prefix(kindsMax))
   }
 
-  private static func type(of kind: Kind) -> CEL.CELType {
-    kind.custom?.version.expressionType ?? type(of: Schema.kubernetes.type(of: kind))
+  private static func celType(of kind: Kind) -> CEL.CELType {
+    kind.custom?.version.expressionType ?? celType(of: Schema.kubernetes.type(of: kind))
   }
 
   /// A recursive type is `dyn` from its second occurrence on.
-  private static func type(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
+  private static func celType(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
     guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
     var fields: [String: CEL.CELType] = [:]
     for field in schema.fields {
-      fields[field.name] = type(of: field.type, within: outer + [schema.name])
+      fields[field.name] = celType(of: field.type, within: outer + [schema.name])
     }
     return .object(name: schema.name, fields: fields)
   }
 
-  private static func type(of value: Objects.FieldType, within outer: [String]) -> CEL.CELType {
+  private static func celType(of value: Objects.FieldType, within outer: [String]) -> CEL.CELType {
     switch value {
     case .string, .bytes: .string
     case .int32, .int64: .int
     case .double: .double
     case .boolean: .bool
     case .any: .dyn
-    case .object(let name): type(of: Schema.kubernetes.type(name), within: outer)
-    case .list(let item): .list(type(of: item, within: outer))
-    case .map(let item): .map(.string, type(of: item, within: outer))
+    case .object(let name): celType(of: Schema.kubernetes.type(name), within: outer)
+    case .list(let item): .list(celType(of: item, within: outer))
+    case .map(let item): .map(.string, celType(of: item, within: outer))
     }
   }
 }

@@ -28,11 +28,11 @@ public struct Webhook: Sendable {
     clientConfig = json["clientConfig"]?.object ?? JSONObject()
     timeoutSeconds = json["timeoutSeconds"]?.int64 ?? 10
     reviewVersion =
-      json.strings("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
+      json.stringArray("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
   }
 
   /// Builds the webhook call for a request. `round` is 1 for a reinvocation, otherwise 0.
-  public func call(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
+  public func makeCall(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
     var request = versioned.attributes
     request["object"] = .some(versioned.request.object.map(JSONValue.object) ?? .null)
     request["oldObject"] = .some(versioned.request.oldObject.map(JSONValue.object) ?? .null)

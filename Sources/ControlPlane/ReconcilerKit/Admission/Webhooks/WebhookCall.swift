@@ -24,7 +24,7 @@ public struct WebhookCall: Hashable, Sendable {
   var apiVersion: String { "admission.k8s.io/\(reviewVersion)" }
 
   /// Returns the AdmissionReview that is posted.
-  public func body(uid: String) -> Bytes {
+  public func admissionReviewBody(uid: String) -> Bytes {
     let members = [JSONObject.Member(name: "uid", value: .string(uid))] + request.members
     let review: JSONValue = [
       "kind": "AdmissionReview", "apiVersion": .string(apiVersion),
@@ -57,7 +57,7 @@ public struct ConversionCall: Hashable, Sendable {
 /// the latest response of each invocation is stored.
 public struct WebhookResponses: Sendable {
   private var latest: [WebhookCall.Invocation: (call: WebhookCall, answer: WebhookResponse)] = [:]
-  public var conversions: [ConversionCall: Result<JSONObject, Denial>] = [:]
+  public var conversions: [ConversionCall: Result<JSONObject, AdmissionDenial>] = [:]
 
   public init() {}
 

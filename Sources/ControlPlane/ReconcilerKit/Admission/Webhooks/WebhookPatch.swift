@@ -10,7 +10,7 @@ public enum WebhookPatch {
   /// webhook has responded.
   public static func apply(
     _ patch: Bytes, to object: JSONObject, of kind: Kind
-  ) throws(Denial) -> JSONObject {
+  ) throws(AdmissionDenial) -> JSONObject {
     let document: JSONValue
     do {
       document = try JSONValue(parsing: patch, options: JSONOptions(limitsCombiningMarks: true))
@@ -24,14 +24,14 @@ public enum WebhookPatch {
       if !document.isNull { operations = try JSONPatch(document).operations }
       result = try JSONPatch(operations).apply(to: .object(object))
     } catch {
-      throw .internalError(text(of: error, among: operations))
+      throw .internalError(errorMessage(of: error, among: operations))
     }
     return try decode(result, replacing: object, of: kind)
   }
 
   /// Returns a patched document as an object of its kind, without unknown fields.
   static func decode(_ result: JSONValue, replacing object: JSONObject, of kind: Kind)
-    throws(Denial) -> JSONObject
+    throws(AdmissionDenial) -> JSONObject
   {
     guard var patched = result.object else {
       throw .internalError(
@@ -44,15 +44,15 @@ public enum WebhookPatch {
       let type = kind.isCustom
         ? Schema.kubernetes.type("meta.v1.PartialObjectMetadata") : Schema.kubernetes.type(of: kind)
     else { return patched }
-    if let problem = SchemaCheck.firstUndecodable(in: patched, type: type) {
+    if let problem = SchemaValidator.firstDecodingProblem(in: patched, type: type) {
       throw .internalError(problem.kubernetesText)
     }
-    return kind.isCustom ? patched : type.decoded(SchemaCheck.pruned(patched, type: type))
+    return kind.isCustom ? patched : type.roundTripped(SchemaValidator.pruned(patched, type: type))
   }
 
   private static func text(of path: JSONPointer) -> String { path.tokens.map { "/\($0)" }.joined() }
 
-  private static func text(
+  private static func errorMessage(
     of error: JSONPatchError, among operations: [JSONPatch.Operation]
   ) -> String {
     switch error {

@@ -7,7 +7,7 @@ public enum WebhookResponse: Equatable, Sendable {
   /// No valid response was received, for the given reason. The webhook's failure policy applies.
   case failed(String)
   case allowed(patch: Bytes?, AdmissionNotes)
-  case denied(Denial, AdmissionNotes)
+  case denied(AdmissionDenial, AdmissionNotes)
 
   public static func callFailed(_ reason: String) -> WebhookResponse {
     .failed("failed to call webhook: \(reason)")
@@ -30,7 +30,7 @@ public enum WebhookResponse: Equatable, Sendable {
 
   private init(_ response: JSONValue, from webhook: String) {
     var notes = AdmissionNotes()
-    notes.warnings = response.strings("warnings").filter { !$0.isEmpty }
+    notes.warnings = response.stringArray("warnings").filter { !$0.isEmpty }
     for member in response["auditAnnotations"]?.object?.members ?? [] {
       notes.auditAnnotations["\(webhook)/\(member.name)"] = member.value.string
     }
@@ -43,8 +43,8 @@ public enum WebhookResponse: Equatable, Sendable {
     let explanations = [status["message"]?.string, status["reason"]?.string].compactMap { $0 }
     let suffix = explanations.first { !$0.isEmpty }.map { ": \($0)" } ?? " without explanation"
     status["message"] = .string(
-      "admission webhook \(GoText.quoted(webhook)) denied the request\(suffix)")
-    self = .denied(Denial(status: .object(status)), notes)
+      "admission webhook \(GoStringFormatting.quoted(webhook)) denied the request\(suffix)")
+    self = .denied(AdmissionDenial(status: .object(status)), notes)
   }
 
   // MARK: - Validation
@@ -58,7 +58,7 @@ public enum WebhookResponse: Equatable, Sendable {
       kind == "AdmissionReview"
       && ["admission.k8s.io/v1", "admission.k8s.io/v1beta1"].contains(version)
     guard isKnown || version.isEmpty || kind.isEmpty else {
-      return "no kind \(GoText.quoted(kind)) is registered for version \(GoText.quoted(version)) "
+      return "no kind \(GoStringFormatting.quoted(kind)) is registered for version \(GoStringFormatting.quoted(version)) "
         + "in scheme \"k8s.io/apiserver/pkg/util/webhook/client.go:71\""
     }
     for (field, type) in [("allowed", "bool"), ("patch", "string"), ("warnings", "array")] {
@@ -86,7 +86,7 @@ public enum WebhookResponse: Equatable, Sendable {
     guard call.reviewVersion == "v1" else { return nil }
     let echoed = response["uid"]?.string ?? ""
     guard echoed == uid else {
-      return "expected response.uid=\(GoText.quoted(uid)), got \(GoText.quoted(echoed))"
+      return "expected response.uid=\(GoStringFormatting.quoted(uid)), got \(GoStringFormatting.quoted(echoed))"
     }
     let (version, kind) = (review["apiVersion"]?.string ?? "", review["kind"]?.string ?? "")
     guard version == call.apiVersion, kind == "AdmissionReview" else {
@@ -101,7 +101,7 @@ public enum WebhookResponse: Equatable, Sendable {
     case (false, false, _): return "validating webhook may not return response.patchType"
     case (true, true, nil): return "webhook returned response.patch but not response.patchType"
     case (true, false, _): return "webhook returned response.patchType but not response.patch"
-    case (true, true, let other?): return "unsupported patch type \(GoText.quoted(other))"
+    case (true, true, let other?): return "unsupported patch type \(GoStringFormatting.quoted(other))"
     }
   }
 }

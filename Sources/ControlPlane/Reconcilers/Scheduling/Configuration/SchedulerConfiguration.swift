@@ -30,17 +30,17 @@ public struct SchedulerConfiguration: Sendable {
   public init() {
     profiles = [
       Scheduler.schedulerName: SchedulerProfile(),
-      "most-allocated": .packing(by: ResourceScores(strategy: .mostAllocated)),
+      "most-allocated": .binPacking(by: ResourceScores(strategy: .mostAllocated)),
     ]
   }
 
   /// Parses a configuration file. Throws for any unsupported setting that would affect placement.
   public init(_ json: JSONValue) throws(JSONFieldError) {
     let file = JSONField(json)
-    _ = try file["kind"].choice(of: ["KubeSchedulerConfiguration"])
-    _ = try file["apiVersion"].choice(of: ["kubescheduler.config.k8s.io/v1"])
+    _ = try file["kind"].readChoice(of: ["KubeSchedulerConfiguration"])
+    _ = try file["apiVersion"].readChoice(of: ["kubescheduler.config.k8s.io/v1"])
     let read = ["apiVersion", "kind", "profiles", "percentageOfNodesToScore"]
-    try file.allow(read + Self.ignorableFields + ["extenders"])
+    try file.rejectUnknownMembers(read + Self.ignorableFields + ["extenders"])
     if let extender = try file["extenders"].list().first {
       throw extender.error("scheduler extenders are not supported; remove them")
     }
@@ -52,7 +52,7 @@ public struct SchedulerConfiguration: Sendable {
     for field in listed.isEmpty ? [JSONField([:], path: "profiles")] : listed {
       let name = try field["schedulerName"].ifPresent?.string() ?? Scheduler.schedulerName
       guard !name.isEmpty, !name.contains(byte: "/") else {
-        throw field["schedulerName"].expected("a name without a slash")
+        throw field["schedulerName"].expectationError("a name without a slash")
       }
       guard profiles[name] == nil else { throw field.error("duplicate profile name \(name)") }
       profiles[name] = try SchedulerProfile(field, percentage: percentage)

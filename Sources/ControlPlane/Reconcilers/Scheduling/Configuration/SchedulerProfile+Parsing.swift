@@ -17,30 +17,30 @@ extension SchedulerProfile {
 
   /// `percentage` is the default if the profile does not set its own.
   init(_ field: JSONField, percentage: Int64) throws(JSONFieldError) {
-    try field.allow(["schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig"])
+    try field.rejectUnknownMembers(["schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig"])
     var arguments: [String: JSONField] = [:]
     for entry in try field["pluginConfig"].list() {
-      try entry.allow(["name", "args"])
-      arguments[try entry["name"].choice(of: Self.plugins)] = entry["args"]
+      try entry.rejectUnknownMembers(["name", "args"])
+      arguments[try entry["name"].readChoice(of: Self.plugins)] = entry["args"]
     }
-    let resources = try Self.resourceScores(arguments["NodeResourcesFit"])
-    self = resources.packs ? .packing(by: resources) : SchedulerProfile(resources: resources)
+    let resources = try Self.parseResourceScores(arguments["NodeResourcesFit"])
+    self = resources.packs ? .binPacking(by: resources) : SchedulerProfile(resources: resources)
     percentageOfNodesToScore = Int(
       try field["percentageOfNodesToScore"].ifPresent?.integer(in: 0...100) ?? percentage)
     for plugin in Self.plugins {
-      if let given = arguments[plugin] { try configure(plugin, given) }
+      if let given = arguments[plugin] { try configurePlugin(plugin, given) }
     }
-    try field["plugins"].allow(Self.extensionPoints)
+    try field["plugins"].rejectUnknownMembers(Self.extensionPoints)
     for point in Self.extensionPoints { try applyPluginSet(field["plugins"][point], at: point) }
   }
 
   private mutating func applyPluginSet(_ set: JSONField, at point: String) throws(JSONFieldError) {
-    try set.allow(["enabled", "disabled"])
+    try set.rejectUnknownMembers(["enabled", "disabled"])
     let (scores, preempts) = (
       ["multiPoint", "score"].contains(point), ["multiPoint", "postFilter"].contains(point)
     )
     for entry in try set["disabled"].list() {
-      let name = try entry["name"].choice(of: Self.plugins + ["*"])
+      let name = try entry["name"].readChoice(of: Self.plugins + ["*"])
       let matching = ScorePlugin.allCases.filter { name == "*" || $0.rawValue == name }
       let isOnlyScore = [[.balancedAllocation], [.imageLocality]].contains(matching)
       if point == "score" || (scores && isOnlyScore) {
@@ -53,8 +53,8 @@ extension SchedulerProfile {
       }
     }
     for entry in try set["enabled"].list() {
-      try entry.allow(["name", "weight"])
-      let name = try entry["name"].choice(of: Self.plugins)
+      try entry.rejectUnknownMembers(["name", "weight"])
+      let name = try entry["name"].readChoice(of: Self.plugins)
       if preempts, name == "DefaultPreemption" { self.preempts = true }
       guard scores, let plugin = ScorePlugin(rawValue: name) else { continue }
       weights[plugin] = max(
@@ -62,56 +62,56 @@ extension SchedulerProfile {
     }
   }
 
-  private mutating func configure(_ plugin: String, _ args: JSONField) throws(JSONFieldError) {
-    func allow(_ names: String...) throws(JSONFieldError) {
-      try args.allow(["apiVersion", "kind"] + names)
+  private mutating func configurePlugin(_ plugin: String, _ args: JSONField) throws(JSONFieldError) {
+    func rejectFieldsOtherThan(_ names: String...) throws(JSONFieldError) {
+      try args.rejectUnknownMembers(["apiVersion", "kind"] + names)
     }
     switch plugin {
-    case "NodeResourcesFit": try allow("scoringStrategy")
+    case "NodeResourcesFit": try rejectFieldsOtherThan("scoringStrategy")
     case "InterPodAffinity":
-      try allow("hardPodAffinityWeight")
+      try rejectFieldsOtherThan("hardPodAffinityWeight")
       hardPodAffinityWeight = try args["hardPodAffinityWeight"].ifPresent?.integer(in: 0...100) ?? 1
     case "PodTopologySpread":
-      try allow("defaultingType", "defaultConstraints")
-      spreading = try Self.spreading(args)
+      try rejectFieldsOtherThan("defaultingType", "defaultConstraints")
+      spreading = try Self.parseSpreadDefaults(args)
     case "NodeResourcesBalancedAllocation":
-      try allow("resources")
+      try rejectFieldsOtherThan("resources")
       for resource in try args["resources"].list() {
-        _ = try resource["name"].choice(of: ["cpu", "memory"])
+        _ = try resource["name"].readChoice(of: ["cpu", "memory"])
       }
     // These arguments only limit kube-scheduler's search time, and are ignored.
-    case "DefaultPreemption": try allow("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
-    case "VolumeBinding": try allow("bindTimeoutSeconds")
-    default: try allow()
+    case "DefaultPreemption": try rejectFieldsOtherThan("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
+    case "VolumeBinding": try rejectFieldsOtherThan("bindTimeoutSeconds")
+    default: try rejectFieldsOtherThan()
     }
   }
 
-  private static func resourceScores(_ args: JSONField?) throws(JSONFieldError) -> ResourceScores {
+  private static func parseResourceScores(_ args: JSONField?) throws(JSONFieldError) -> ResourceScores {
     var scores = ResourceScores()
     guard let strategy = args?["scoringStrategy"], strategy.isPresent else { return scores }
-    try strategy.allow(["type", "resources", "requestedToCapacityRatio"])
-    var resources: [ResourceScores.Resource] = []
+    try strategy.rejectUnknownMembers(["type", "resources", "requestedToCapacityRatio"])
+    var resources: [ResourceScores.WeightedResource] = []
     for entry in try strategy["resources"].list() {
-      try entry.allow(["name", "weight"])
-      guard let name = try entry["name"].ifPresent?.string() else { throw entry.expected("a name") }
+      try entry.rejectUnknownMembers(["name", "weight"])
+      guard let name = try entry["name"].ifPresent?.string() else { throw entry.expectationError("a name") }
       resources.append(
         .init(name: name, weight: max(1, try entry["weight"].ifPresent?.integer(in: 0...100) ?? 1)))
     }
     if !resources.isEmpty { scores.resources = resources }
     let types = ["LeastAllocated", "MostAllocated", "RequestedToCapacityRatio"]
-    switch try strategy["type"].choice(of: types) {
+    switch try strategy["type"].readChoice(of: types) {
     case "LeastAllocated": scores.strategy = .leastAllocated
     case "MostAllocated": scores.strategy = .mostAllocated
-    default: scores.strategy = .ratio(try shape(strategy["requestedToCapacityRatio"]["shape"]))
+    default: scores.strategy = .ratio(try parseShapePoints(strategy["requestedToCapacityRatio"]["shape"]))
     }
     return scores
   }
 
-  private static func shape(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores.Point] {
-    var points: [ResourceScores.Point] = []
+  private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores.ShapePoint] {
+    var points: [ResourceScores.ShapePoint] = []
     for entry in try field.list() {
-      try entry.allow(["utilization", "score"])
-      let point = ResourceScores.Point(
+      try entry.rejectUnknownMembers(["utilization", "score"])
+      let point = ResourceScores.ShapePoint(
         utilization: (try entry["utilization"].ifPresent?.integer(in: 0...100) ?? 0) * Score.max
           / 100,
         score: (try entry["score"].ifPresent?.integer(in: 0...10) ?? 0) * Score.max / 10)
@@ -126,20 +126,20 @@ extension SchedulerProfile {
     return points
   }
 
-  private static func spreading(_ args: JSONField) throws(JSONFieldError) -> SpreadScores.Defaults {
+  private static func parseSpreadDefaults(_ args: JSONField) throws(JSONFieldError) -> SpreadScores.DefaultMaxSkews {
     let (type, constraints) = (args["defaultingType"], try args["defaultConstraints"].list())
-    guard type.isPresent, try type.choice(of: ["System", "List"]) == "List" else {
+    guard type.isPresent, try type.readChoice(of: ["System", "List"]) == "List" else {
       guard constraints.isEmpty else {
         throw type.error("must be \"List\" when defaultConstraints is set")
       }
-      return SpreadScores.Defaults()
+      return SpreadScores.DefaultMaxSkews()
     }
-    var defaults = SpreadScores.Defaults.none
+    var defaults = SpreadScores.DefaultMaxSkews.none
     for entry in constraints {
-      try entry.allow(["maxSkew", "topologyKey", "whenUnsatisfiable"])
-      _ = try entry["whenUnsatisfiable"].choice(of: ["ScheduleAnyway"])
+      try entry.rejectUnknownMembers(["maxSkew", "topologyKey", "whenUnsatisfiable"])
+      _ = try entry["whenUnsatisfiable"].readChoice(of: ["ScheduleAnyway"])
       let skew = try entry["maxSkew"].ifPresent?.integer(in: 1...Int64(Int32.max)) ?? 1
-      let key = try entry["topologyKey"].choice(of: ["kubernetes.io/hostname", NodeState.zoneLabel])
+      let key = try entry["topologyKey"].readChoice(of: ["kubernetes.io/hostname", NodeState.zoneLabel])
       if key == NodeState.zoneLabel { defaults.overZones = skew } else { defaults.overNodes = skew }
     }
     return defaults

@@ -5,7 +5,7 @@ struct SchedulerProfile {
   /// The weights that differ from Kubernetes' defaults. 0 disables a score.
   var weights: [ScorePlugin: Int64] = [:]
   var resources = ResourceScores()
-  var spreading = SpreadScores.Defaults()
+  var spreading = SpreadScores.DefaultMaxSkews()
   /// The score weight toward existing pods whose required affinity matches the pod.
   var hardPodAffinityWeight: Int64 = 1
   /// 1...100, or 0 for a percentage that decreases with the cluster size.
@@ -14,7 +14,7 @@ struct SchedulerProfile {
 
   /// Returns a bin-packing profile. It disables balancing and default spreading, which would
   /// counteract packing.
-  static func packing(by resources: ResourceScores) -> SchedulerProfile {
+  static func binPacking(by resources: ResourceScores) -> SchedulerProfile {
     SchedulerProfile(weights: [.balancedAllocation: 0], resources: resources, spreading: .none)
   }
 
@@ -22,7 +22,7 @@ struct SchedulerProfile {
 
   /// Returns how many feasible nodes to score: by default from half of 100 nodes down to a tenth of
   /// 5,000, but never fewer than 100 (numFeasibleNodesToFind).
-  func sampleSize(of nodeCount: Int) -> Int {
+  func nodesToScoreCount(of nodeCount: Int) -> Int {
     let adaptive = max(5, 50 - nodeCount / 125)
     let percentage = percentageOfNodesToScore == 0 ? adaptive : percentageOfNodesToScore
     return max(100, nodeCount * percentage / 100)

@@ -20,7 +20,7 @@ struct DeviceAllocationTracker {
   }
 
   /// Returns nil for a pod without ResourceClaims.
-  func filter(for pod: StoredObject, budget: DeviceBudget = DeviceBudget())
+  func makeDeviceFilter(for pod: StoredObject, budget: DeviceSearchBudget = DeviceSearchBudget())
     throws(UnschedulableError) -> DeviceFilter?
   {
     guard let entries = pod.pod?.resourceClaims, !entries.isEmpty else { return nil }
@@ -30,7 +30,7 @@ struct DeviceAllocationTracker {
     }
     var seen: Set<StoreKey> = []
     let claims = try entries.map { entry throws(UnschedulableError) in
-      try ResourceClaim.find(entry, of: pod) { view[$0] }
+      try ResourceClaim.findUsableClaim(entry, of: pod) { view[$0] }
     }.filter { seen.insert($0.object.key).inserted }
     return try DeviceFilter(
       claims, allocations: claims.map { $0.allocation ?? written[$0.object.key] }, usage: usage,
@@ -38,15 +38,15 @@ struct DeviceAllocationTracker {
   }
 
   /// Returns the guards for binding the pod; nil while a claim is not reserved for it.
-  func guards(of filter: DeviceFilter, for pod: StoredObject) -> [Guard]? {
+  func bindingGuards(of filter: DeviceFilter, for pod: StoredObject) -> [Guard]? {
     guard filter.claims.allSatisfy({ $0.isReserved(for: pod) }) else { return nil }
     return filter.claims.prefix(Self.guardsMax).map { .unchanged($0.object) }
   }
 
   /// Records that the pod is placed on a node, and returns the next writes for its claims.
-  mutating func reserve(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState) -> [Step]
+  mutating func reserveDevices(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState) -> [Step]
   {
-    guard let outcome = filter.outcome(on: node) else { return [] }
+    guard let outcome = filter.allocationResult(on: node) else { return [] }
     usage = outcome.usage
     return zip(filter.claims, outcome.allocations).compactMap { claim, allocation in
       guard !claim.isReserved(for: pod),
@@ -55,7 +55,7 @@ struct DeviceAllocationTracker {
       let needsFinalizer = claim.allocation == nil && !claim.isProtected
       let intent =
         needsFinalizer
-        ? claim.addFinalizerIntent : claim.reservation(for: pod, allocating: allocation)
+        ? claim.addFinalizerIntent : claim.reserveIntent(for: pod, allocating: allocation)
       return Step([intent], guards: [.exists(pod)])
     }
   }
@@ -64,6 +64,6 @@ struct DeviceAllocationTracker {
   /// node that the pod can no longer use, and other pods may need them.
   func releaseSteps(_ filter: DeviceFilter, for pod: StoredObject) -> [Step] {
     filter.claims.filter { $0.isReserved(for: pod) && written[$0.object.key] == nil }
-      .map { Step([$0.release(by: pod.meta.uid)], guards: [.unchanged(pod)]) }
+      .map { Step([$0.releaseIntent(by: pod.meta.uid)], guards: [.unchanged(pod)]) }
   }
 }

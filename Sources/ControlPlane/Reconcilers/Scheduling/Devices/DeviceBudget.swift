@@ -4,7 +4,7 @@ import Base
 ///
 /// Each node adds an allowance that ordinary claims do not exceed. All nodes share a reserve, whose
 /// use delays the namespace's next pods (`DeviceBackoff`).
-final class DeviceBudget {
+final class DeviceSearchBudget {
   private var allowance = 0
   private(set) var usedReserve = 0
 
@@ -20,12 +20,12 @@ final class DeviceBudget {
 
   var remaining: Int { allowance + Self.reserve - usedReserve }
 
-  func addNode(deviceCount: Int) {
+  func addNodeAllowance(deviceCount: Int) {
     allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
   }
 
   /// Returns false if the cost exceeds the remaining budget.
-  func spend(_ cost: Int) -> Bool {
+  func trySpend(_ cost: Int) -> Bool {
     let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
     allowance -= cost - excess
     usedReserve = min(Self.reserve, usedReserve + excess)
@@ -35,7 +35,7 @@ final class DeviceBudget {
 
 /// Delays the pods with ResourceClaims of a namespace whose searches have used the reserve, so that
 /// they take at most about a tenth of the scheduler's time.
-struct DeviceBackoff {
+struct DeviceSearchBackoff {
   /// For each namespace, the time in milliseconds until which its share is used.
   private var usedUntil: [String: Int64] = [:]
 
@@ -52,7 +52,7 @@ struct DeviceBackoff {
     usedUntil[namespace, default: now.milliseconds] += Int64(cost) / Self.costPerMillisecond
   }
 
-  func delay(of namespace: String, now: WallTime) -> Duration? {
+  func remainingDelay(of namespace: String, now: WallTime) -> Duration? {
     let remaining = (usedUntil[namespace] ?? 0) - now.milliseconds
     guard remaining > Self.burstMilliseconds, remaining <= Self.delayMillisecondsMax else {
       return nil

@@ -7,17 +7,17 @@ final class DeviceFilter {
   let claims: [ResourceClaim]
   /// The allocation of each claim that has one, including those from this plan.
   private let allocations: [ResourceV1.AllocationResult?]
-  private let requests: [DeviceSearch.Request]
+  private let requests: [DeviceSearch.ClaimRequest]
   private let inventory: DeviceInventory
   private let usage: DeviceUsage
-  private let budget: DeviceBudget
+  private let budget: DeviceSearchBudget
   private var searches: [String: Result<DeviceSearch, FilterFailure>] = [:]
 
   init(
     _ claims: [ResourceClaim], allocations: [ResourceV1.AllocationResult?], usage: DeviceUsage,
-    inventory: DeviceInventory, view: ClusterView, budget: DeviceBudget
+    inventory: DeviceInventory, view: ClusterView, budget: DeviceSearchBudget
   ) throws(UnschedulableError) {
-    var requests: [DeviceSearch.Request] = []
+    var requests: [DeviceSearch.ClaimRequest] = []
     for (index, claim) in claims.enumerated() where allocations[index] == nil {
       for request in claim.devices.requests {
         guard requests.count < DeviceSearch.podMax else {
@@ -33,41 +33,41 @@ final class DeviceFilter {
     (self.inventory, self.usage, self.budget) = (inventory, usage, budget)
   }
 
-  func failure(by node: NodeState) -> FilterFailure? {
-    if case .failure(let failure) = search(on: node) { failure } else { nil }
+  func rejectionReason(by node: NodeState) -> FilterFailure? {
+    if case .failure(let failure) = searchDevices(on: node) { failure } else { nil }
   }
 
   /// Returns the allocation of each claim on a node, and the usage after it; nil if there is none.
-  func outcome(on node: NodeState) -> (
+  func allocationResult(on node: NodeState) -> (
     allocations: [ResourceV1.AllocationResult], usage: DeviceUsage
   )? {
-    guard case .success(let search) = search(on: node) else { return nil }
+    guard case .success(let search) = searchDevices(on: node) else { return nil }
     let results = claims.indices.map { index in
       allocations[index]
-        ?? Self.allocation(
+        ?? Self.makeAllocationResult(
           of: search.picks.filter { $0.claim == index }, for: claims[index], on: node.name)
     }
     return (results, search.usage)
   }
 
-  private func search(on node: NodeState) -> Result<DeviceSearch, FilterFailure> {
+  private func searchDevices(on node: NodeState) -> Result<DeviceSearch, FilterFailure> {
     if let known = searches[node.name] { return known }
     let result = Result { () throws(FilterFailure) in
       for selector in allocations.compactMap(\.?.nodeSelector)
-      where !selector.nodeSelectorTerms.contains(where: { NodeTerm($0).matches(node.meta) }) {
+      where !selector.nodeSelectorTerms.contains(where: { ParsedNodeSelectorTerm($0).matches(node.meta) }) {
         throw .claimElsewhere
       }
       var search = DeviceSearch(
         for: requests, on: node.meta, in: inventory, after: usage, budget: budget)
-      try search.run()
+      try search.selectDevices()
       return search
     }
     searches[node.name] = result
     return result
   }
 
-  private static func allocation(
-    of picks: [DeviceSearch.Pick], for claim: ResourceClaim, on node: String
+  private static func makeAllocationResult(
+    of picks: [DeviceSearch.SelectedDevice], for claim: ResourceClaim, on node: String
   ) -> ResourceV1.AllocationResult {
     var allocation = ResourceV1.AllocationResult.empty
     allocation.devices.results = picks.map { pick in
@@ -89,7 +89,7 @@ final class DeviceFilter {
       }
     }
     let own = claim.devices.config.filter { config in
-      config.requests.isEmpty || options.contains { $0.isCovered(by: config.requests) }
+      config.requests.isEmpty || options.contains { $0.matchesRequestName(by: config.requests) }
     }
     allocation.devices.config =
       ofClasses
@@ -98,14 +98,14 @@ final class DeviceFilter {
           ($0.source, $0.requests, $0.opaque) = ("FromClaim", config.requests, config.opaque)
         }
       }
-    allocation.nodeSelector = term(for: picks.map(\.device), on: node).map { term in
+    allocation.nodeSelector = nodeSelectorTerm(for: picks.map(\.device), on: node).map { term in
       .init { $0.nodeSelectorTerms = [term] }
     }
     return allocation
   }
 
   /// Returns the term for the nodes that can use all of the devices; nil if every node can.
-  private static func term(for devices: [OfferedDevice], on node: String) -> CoreV1
+  private static func nodeSelectorTerm(for devices: [OfferedDevice], on node: String) -> CoreV1
     .NodeSelectorTerm?
   {
     if devices.contains(where: { $0.node != nil || $0.view.bindsToNode == true }) {

@@ -6,7 +6,7 @@ import ReconcilerKit
 struct OfferedDevice {
   let id: ID
   let view: ResourceV1.Device
-  let input: DeviceSelector.Input
+  let input: DeviceSelector.DeviceInput
   let node: String?
   /// The nodes that can use the device; nil for all.
   let term: CoreV1.NodeSelectorTerm?
@@ -23,15 +23,15 @@ struct OfferedDevice {
 
   fileprivate init(_ device: ResourceV1.Device, in slice: ResourceV1.ResourceSliceSpec) {
     id = ID(driver: slice.driver, pool: slice.pool.name, name: device.name)
-    (view, input) = (device, DeviceSelector.Input(device, driver: slice.driver))
+    (view, input) = (device, DeviceSelector.DeviceInput(device, driver: slice.driver))
     node = slice.nodeName ?? device.nodeName
     term = (slice.nodeSelector ?? device.nodeSelector).map { $0.nodeSelectorTerms.first ?? .empty }
     consumption = device.consumesCounters.reduce(into: [:]) {
-      $0.merge(Self.amounts($1.counters, set: $1.counterSet, in: slice), uniquingKeysWith: +)
+      $0.merge(Self.counterAmounts($1.counters, set: $1.counterSet, in: slice), uniquingKeysWith: +)
     }
   }
 
-  fileprivate static func amounts(
+  fileprivate static func counterAmounts(
     _ counters: JSONObject?, set: String, in slice: ResourceV1.ResourceSliceSpec
   ) -> [ID: Int128] {
     (counters?.members ?? []).reduce(into: [:]) {
@@ -41,7 +41,7 @@ struct OfferedDevice {
   }
 
   fileprivate func isReachable(from candidate: ObjectMeta) -> Bool {
-    node ?? candidate.name == candidate.name && term.map { NodeTerm($0).matches(candidate) } ?? true
+    node ?? candidate.name == candidate.name && term.map { ParsedNodeSelectorTerm($0).matches(candidate) } ?? true
   }
 }
 
@@ -64,14 +64,14 @@ final class DeviceInventory {
       let spec = ResourceV1.ResourceSlice(slice).spec
       let pool = ObjectGroup.pool(driver: spec.driver, name: spec.pool.name)
       guard seen.insert(pool).inserted else { return [] }
-      let devices = pools[pool] ?? read(driver: spec.driver, pool: spec.pool.name)
+      let devices = pools[pool] ?? readPoolDevices(driver: spec.driver, pool: spec.pool.name)
       pools[pool] = devices
       return devices.filter { $0.isReachable(from: node) }
     }
   }
 
   /// Returns no devices while the driver is still publishing the pool's newest generation.
-  private func read(driver: String, pool: String) -> [OfferedDevice] {
+  private func readPoolDevices(driver: String, pool: String) -> [OfferedDevice] {
     let all = view.members(of: .pool(driver: driver, name: pool)).map {
       ResourceV1.ResourceSlice($0).spec
     }
@@ -87,7 +87,7 @@ final class DeviceInventory {
     for slice in slices {
       for set in slice.sharedCounters {
         freeCounters.merge(
-          OfferedDevice.amounts(set.counters, set: set.name, in: slice), uniquingKeysWith: +)
+          OfferedDevice.counterAmounts(set.counters, set: set.name, in: slice), uniquingKeysWith: +)
       }
       for view in slice.devices {
         var device = OfferedDevice(view, in: slice)

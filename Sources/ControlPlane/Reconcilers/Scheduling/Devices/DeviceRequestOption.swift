@@ -17,7 +17,7 @@ struct DeviceRequestOption {
 
   /// Returns the alternatives of a request, the preferred one first.
   static func options(
-    for request: ResourceV1.DeviceRequest, in view: ClusterView, budget: DeviceBudget
+    for request: ResourceV1.DeviceRequest, in view: ClusterView, budget: DeviceSearchBudget
   ) throws(UnschedulableError) -> [DeviceRequestOption] {
     if let exact = request.exactly { return [try Self(exact, named: request.name, view, budget)] }
     return try request.firstAvailable.map { option throws(UnschedulableError) in
@@ -27,7 +27,7 @@ struct DeviceRequestOption {
 
   private init(
     _ request: ResourceV1.ExactDeviceRequest, named name: String, _ view: ClusterView,
-    _ budget: DeviceBudget
+    _ budget: DeviceSearchBudget
   ) throws(UnschedulableError) {
     guard let object = view[ObjectKey(.deviceClass, name: request.deviceClassName)] else {
       throw UnschedulableError(
@@ -40,8 +40,8 @@ struct DeviceRequestOption {
     (classConfig, capacity) = (deviceClass.config, request.capacity?.requests ?? .empty)
     let texts = (deviceClass.selectors + request.selectors).map { $0.cel?.expression ?? "" }
     // Compiling a byte takes about as long as two units of cost.
-    guard budget.spend(texts.reduce(0) { $0 + 2 * $1.utf8.count }) else {
-      throw UnschedulableError(message: DeviceBudget.message)
+    guard budget.trySpend(texts.reduce(0) { $0 + 2 * $1.utf8.count }) else {
+      throw UnschedulableError(message: DeviceSearchBudget.message)
     }
     do {
       selectors = try texts.map { text throws(DeviceSelector.Failure) in try DeviceSelector(text) }
@@ -50,18 +50,18 @@ struct DeviceRequestOption {
     }
   }
 
-  func isCovered(by names: [String]) -> Bool {
+  func matchesRequestName(by names: [String]) -> Bool {
     names.isEmpty || names.contains { $0 == name || name.hasPrefix(bytes: $0 + "/") }
   }
 
-  func selects(_ device: OfferedDevice, budget: DeviceBudget) throws(FilterFailure) -> Bool {
-    guard budget.spend(1 + capacity.entries.count) else { throw .overBudget }
+  func selects(_ device: OfferedDevice, budget: DeviceSearchBudget) throws(FilterFailure) -> Bool {
+    guard budget.trySpend(1 + capacity.entries.count) else { throw .overBudget }
     for selector in selectors {
       var cost = 1
       let result = Result { () throws(DeviceSelector.Failure) in
         try selector.matches(device.input, cost: &cost, limit: budget.remaining)
       }
-      guard budget.spend(cost) else { throw .overBudget }
+      guard budget.trySpend(cost) else { throw .overBudget }
       switch result {
       case .success(let matches): if !matches { return false }
       case .failure(let error):

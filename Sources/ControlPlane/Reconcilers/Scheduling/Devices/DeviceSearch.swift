@@ -2,7 +2,7 @@ import Objects
 import ReconcilerKit
 
 extension FilterFailure {
-  static let overBudget = FilterFailure.deviceSearch(DeviceBudget.message)
+  static let overBudget = FilterFailure.deviceSearch(DeviceSearchBudget.message)
 }
 
 /// The devices and counters that the current plan has allocated.
@@ -13,24 +13,24 @@ struct DeviceUsage {
 
 /// A backtracking search for the devices of a pod's unallocated claims on one node.
 struct DeviceSearch {
-  private(set) var picks: [Pick] = []
+  private(set) var picks: [SelectedDevice] = []
   private(set) var usage: DeviceUsage
-  private let requests: [Request]
+  private let requests: [ClaimRequest]
   private let devices: [OfferedDevice]
   private let freeCounters: [OfferedDevice.ID: Int128]
   /// The devices that each option selects, by request index and option name.
   private var selected: [Int: [String: [OfferedDevice]]] = [:]
   private var stepsLeft = 100_000
-  private let budget: DeviceBudget
+  private let budget: DeviceSearchBudget
 
   /// A request of the claim with the index `claim`.
-  struct Request {
+  struct ClaimRequest {
     let claim: Int
     let options: [DeviceRequestOption]
     let constraints: [ResourceV1.DeviceConstraint]
   }
 
-  struct Pick {
+  struct SelectedDevice {
     let claim: Int
     let option: DeviceRequestOption
     let device: OfferedDevice
@@ -42,34 +42,34 @@ struct DeviceSearch {
   static let podMax = 128
 
   init(
-    for requests: [Request], on node: ObjectMeta, in inventory: DeviceInventory,
-    after usage: DeviceUsage, budget: DeviceBudget
+    for requests: [ClaimRequest], on node: ObjectMeta, in inventory: DeviceInventory,
+    after usage: DeviceUsage, budget: DeviceSearchBudget
   ) {
     (self.requests, self.usage, devices) = (requests, usage, inventory.devices(on: node))
     (freeCounters, self.budget) = (inventory.freeCounters, budget)
-    budget.addNode(deviceCount: devices.count)
+    budget.addNodeAllowance(deviceCount: devices.count)
   }
 
   /// Fills `picks`, or throws the reason why the node cannot satisfy the requests.
-  mutating func run() throws(FilterFailure) {
-    guard try satisfy(from: 0) else { throw .noDevices }
+  mutating func selectDevices() throws(FilterFailure) {
+    guard try satisfyRequests(from: 0) else { throw .noDevices }
   }
 
-  private mutating func satisfy(from index: Int) throws(FilterFailure) -> Bool {
+  private mutating func satisfyRequests(from index: Int) throws(FilterFailure) -> Bool {
     guard index < requests.count else { return true }
     for option in requests[index].options {
-      let all = try selection(of: option, at: index)
-      guard budget.spend(1 + all.count) else { throw .overBudget }
+      let all = try matchingDevices(of: option, at: index)
+      guard budget.trySpend(1 + all.count) else { throw .overBudget }
       let usable = all.filter { option.tolerates($0) && (option.hasAdminAccess || !$0.isAllocated) }
       guard !all.isEmpty else { continue }
-      if try pick(option.count ?? all.count, of: usable[...], for: option, at: index) {
+      if try pickDevices(option.count ?? all.count, of: usable[...], for: option, at: index) {
         return true
       }
     }
     return false
   }
 
-  private mutating func selection(of option: DeviceRequestOption, at index: Int)
+  private mutating func matchingDevices(of option: DeviceRequestOption, at index: Int)
     throws(FilterFailure)
     -> [OfferedDevice]
   {
@@ -81,21 +81,21 @@ struct DeviceSearch {
   }
 
   /// Picks `count` more devices for an option, and then satisfies the later requests.
-  private mutating func pick(
+  private mutating func pickDevices(
     _ count: Int, of candidates: ArraySlice<OfferedDevice>, for option: DeviceRequestOption,
     at index: Int
   ) throws(FilterFailure) -> Bool {
-    guard count > 0 else { return try satisfy(from: index + 1) }
+    guard count > 0 else { return try satisfyRequests(from: index + 1) }
     let request = requests[index]
     let siblings = picks.filter { $0.claim == request.claim }
     guard count <= min(Self.devicesPerClaimMax - siblings.count, Self.podMax - picks.count) else {
       return false
     }
-    guard budget.spend(candidates.count * (1 + request.constraints.count)) else {
+    guard budget.trySpend(candidates.count * (1 + request.constraints.count)) else {
       throw .overBudget
     }
     var rest = candidates.filter {
-      isFree($0, for: option) && fits($0, option, request, alongside: siblings)
+      isFree($0, for: option) && meetsConstraints($0, option, request, alongside: siblings)
     }[...]
     while rest.count >= count, let device = rest.popFirst() {
       stepsLeft -= 1 + candidates.count
@@ -105,8 +105,8 @@ struct DeviceSearch {
         usage.devices.insert(device.id)
         usage.counters.merge(device.consumption, uniquingKeysWith: +)
       }
-      picks.append(Pick(claim: request.claim, option: option, device: device))
-      if try pick(count - 1, of: rest, for: option, at: index) { return true }
+      picks.append(SelectedDevice(claim: request.claim, option: option, device: device))
+      if try pickDevices(count - 1, of: rest, for: option, at: index) { return true }
       picks.removeLast()
       usage = before
     }
@@ -122,19 +122,19 @@ struct DeviceSearch {
   }
 
   /// Returns whether the device meets the claim's constraints, together with its other devices.
-  private func fits(
-    _ device: OfferedDevice, _ option: DeviceRequestOption, _ request: Request,
-    alongside siblings: [Pick]
+  private func meetsConstraints(
+    _ device: OfferedDevice, _ option: DeviceRequestOption, _ request: ClaimRequest,
+    alongside siblings: [SelectedDevice]
   ) -> Bool {
     guard !siblings.contains(where: { $0.device.id == device.id }) else { return false }
     return request.constraints.allSatisfy { constraint in
       let names = constraint.requests
-      guard option.isCovered(by: names),
+      guard option.matchesRequestName(by: names),
         let attribute = constraint.matchAttribute ?? constraint.distinctAttribute
       else { return true }
-      return device.input.shares(attribute, with: device.input)
-        && siblings.filter { $0.option.isCovered(by: names) }.allSatisfy {
-          device.input.shares(attribute, with: $0.device.input)
+      return device.input.hasSameAttribute(attribute, with: device.input)
+        && siblings.filter { $0.option.matchesRequestName(by: names) }.allSatisfy {
+          device.input.hasSameAttribute(attribute, with: $0.device.input)
             == (constraint.matchAttribute != nil)
         }
     }

@@ -9,28 +9,28 @@ struct NodeFilters {
 
   /// Whether the node passes all filters. A faster equivalent of `failures`, without the reasons.
   func isFeasible(_ node: NodeState) -> Bool {
-    InterPodFilters.failure(in: topology, by: node) == nil
+    InterPodFilters.firstFailure(in: topology, by: node) == nil
       && ResourceFilters.fits(requirements, on: node)
-      && StaticFilters.failure(of: requirements, by: node) == nil
-      && volumes?.failure(by: node) == nil
-      && devices?.failure(by: node) == nil
+      && StaticFilters.firstFailure(of: requirements, by: node) == nil
+      && volumes?.rejectionReason(by: node) == nil
+      && devices?.rejectionReason(by: node) == nil
   }
 
   /// Returns the failures of the first filter that has any, in Kubernetes' filter order.
-  func failures(by node: NodeState) -> [FilterFailure] {
-    if let failure = StaticFilters.failure(of: requirements, by: node) { return [failure] }
-    let resourceFailures = ResourceFilters.failures(of: requirements, by: node)
+  func firstFilterFailures(by node: NodeState) -> [FilterFailure] {
+    if let failure = StaticFilters.firstFailure(of: requirements, by: node) { return [failure] }
+    let resourceFailures = ResourceFilters.firstFilterFailures(of: requirements, by: node)
     guard resourceFailures.isEmpty else { return resourceFailures }
     let last =
-      volumes?.failure(by: node) ?? InterPodFilters.failure(in: topology, by: node)
-      ?? devices?.failure(by: node)
+      volumes?.rejectionReason(by: node) ?? InterPodFilters.firstFailure(in: topology, by: node)
+      ?? devices?.rejectionReason(by: node)
     return last.map { [$0] } ?? []
   }
 
   func allFailures(by node: NodeState) -> [FilterFailure] {
     StaticFilters.allFailures(of: requirements, by: node)
       + ResourceFilters.allFailures(of: requirements, by: node)
-      + [volumes?.failure(by: node), devices?.failure(by: node)].compactMap(\.self)
+      + [volumes?.rejectionReason(by: node), devices?.rejectionReason(by: node)].compactMap(\.self)
       + InterPodFilters.allFailures(in: topology, by: node)
   }
 }
@@ -51,13 +51,13 @@ struct PreemptionTrial {
 
   mutating func remove(_ assigned: AssignedPod) {
     guard node.remove(assigned.pod.key) != nil else { return }
-    filters.topology.count(assigned.podClass, on: node, by: -1)
+    filters.topology.adjustCounts(assigned.podClass, on: node, by: -1)
     filters.volumes?.conflictingPods.remove(assigned.pod.key)
   }
 
   mutating func add(_ assigned: AssignedPod) {
     node.add(assigned)
-    filters.topology.count(assigned.podClass, on: node, by: 1)
+    filters.topology.adjustCounts(assigned.podClass, on: node, by: 1)
     if conflictingPods.contains(assigned.pod.key) {
       filters.volumes?.conflictingPods.insert(assigned.pod.key)
     }

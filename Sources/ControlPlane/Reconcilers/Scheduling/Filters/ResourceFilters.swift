@@ -18,12 +18,12 @@ enum ResourceFilters {
   }
 
   /// Returns the failures of the first filter that fails, or none if the pod fits.
-  static func failures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
-    hasPortConflict(pod, node) ? [.ports] : nodeResourcesFit(pod, node)
+  static func firstFilterFailures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
+    hasPortConflict(pod, node) ? [.ports] : nodeResourcesFitFailures(pod, node)
   }
 
   static func allFailures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
-    (hasPortConflict(pod, node) ? [.ports] : []) + nodeResourcesFit(pod, node)
+    (hasPortConflict(pod, node) ? [.ports] : []) + nodeResourcesFitFailures(pod, node)
   }
 
   private static func hasPortConflict(_ pod: PodRequirements, _ node: NodeState) -> Bool {
@@ -33,7 +33,7 @@ enum ResourceFilters {
       }
   }
 
-  private static func nodeResourcesFit(_ pod: PodRequirements, _ node: NodeState) -> [FilterFailure]
+  private static func nodeResourcesFitFailures(_ pod: PodRequirements, _ node: NodeState) -> [FilterFailure]
   {
     var failures: [FilterFailure] = []
     if node.podCount >= node.info.podsMax { failures.append(.tooManyPods) }

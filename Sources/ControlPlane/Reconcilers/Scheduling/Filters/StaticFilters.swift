@@ -8,26 +8,26 @@ enum StaticFilters {
   ///
   /// There is no NodeName filter, because a pod with a node name is already bound. A node that is
   /// not ready is excluded by its taint.
-  static func failure(of pod: PodRequirements, by node: NodeState) -> FilterFailure? {
-    nodeUnschedulable(pod, node) ?? taintToleration(pod, node) ?? nodeAffinity(pod, node)
+  static func firstFailure(of pod: PodRequirements, by node: NodeState) -> FilterFailure? {
+    nodeUnschedulableFailure(pod, node) ?? taintTolerationFailure(pod, node) ?? nodeAffinityFailure(pod, node)
   }
 
   static func allFailures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
-    [nodeUnschedulable, taintToleration, nodeAffinity].compactMap { $0(pod, node) }
+    [nodeUnschedulableFailure, taintTolerationFailure, nodeAffinityFailure].compactMap { $0(pod, node) }
   }
 
-  private static func nodeUnschedulable(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure?
+  private static func nodeUnschedulableFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure?
   {
     guard node.info.isUnschedulable else { return nil }
     return pod.tolerations.contains { $0.tolerates(cordon) } ? nil : .unschedulable
   }
 
-  private static func taintToleration(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
-    let taint = pod.firstUntolerated(node.info.taints) { $0 != .preferNoSchedule }
+  private static func taintTolerationFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+    let taint = pod.firstUntoleratedTaint(node.info.taints) { $0 != .preferNoSchedule }
     return taint.map { .taint(key: $0.key, value: $0.value) }
   }
 
-  private static func nodeAffinity(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+  private static func nodeAffinityFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
     !pod.hasNodeConstraints || pod.selects(node.meta) ? nil : .affinity
   }
 }

@@ -15,7 +15,7 @@ struct DisruptionBudgetTracker {
   }
 
   /// Returns the pods whose eviction would violate a budget, if they are evicted in this order.
-  mutating func protected(among pods: [StoredObject]) -> Set<StoreKey> {
+  mutating func protectedPodKeys(among pods: [StoredObject]) -> Set<StoreKey> {
     var spent: [StoreKey: Int64] = [:]
     return Set(
       pods.filter { pod in
@@ -24,16 +24,16 @@ struct DisruptionBudgetTracker {
             return false
           }
           spent[budget.stored.key, default: 0] += 1
-          return spent[budget.stored.key, default: 0] > allowance(of: budget)
+          return spent[budget.stored.key, default: 0] > remainingDisruptions(of: budget)
         } catch {
           return true
         }
       }.map(\.key))
   }
 
-  mutating func spend(on pod: StoredObject) {
+  mutating func consumeBudget(on pod: StoredObject) {
     guard let budget = budget(of: pod) else { return }
-    allowances[budget.stored.key] = allowance(of: budget) - 1
+    allowances[budget.stored.key] = remainingDisruptions(of: budget) - 1
   }
 
   /// Returns the step that evicts a pod and charges its budget, or nil if that must wait for the
@@ -53,9 +53,9 @@ struct DisruptionBudgetTracker {
     try? VoluntaryEviction.budgetToSpend(on: pod, in: view)
   }
 
-  private mutating func allowance(of budget: DisruptionBudget) -> Int64 {
+  private mutating func remainingDisruptions(of budget: DisruptionBudget) -> Int64 {
     let remaining =
-      allowances[budget.stored.key] ?? VoluntaryEviction.allowance(of: budget, in: view)
+      allowances[budget.stored.key] ?? VoluntaryEviction.allowedEvictionCount(of: budget, in: view)
     allowances[budget.stored.key] = remaining
     return remaining
   }

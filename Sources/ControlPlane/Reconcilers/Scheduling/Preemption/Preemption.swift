@@ -7,13 +7,13 @@ import Objects
 /// violate a disruption budget. Terminating pods count as already removed, so the search can be
 /// repeated at any time, by any scheduler, and returns only the victims that are still needed.
 struct Preemption {
-  let signature: PodSignature
+  let signature: PodSchedulingSignature
   let filters: NodeFilters
   /// Pods below this priority may be victims.
   var priorityLimit: Int64
   var mayViolateBudgets: Bool
 
-  struct Choice {
+  struct NodeAndVictims {
     let nodeIndex: Int
     /// Sorted with the most important pod first.
     let victims: [AssignedPod]
@@ -31,30 +31,30 @@ struct Preemption {
   /// The search stops after this many candidate nodes.
   private static let choicesMax = 100
 
-  init(for signature: PodSignature, _ filters: NodeFilters) {
+  init(for signature: PodSchedulingSignature, _ filters: NodeFilters) {
     (self.signature, self.filters, priorityLimit) = (signature, filters, signature.priority)
     mayViolateBudgets = signature.priority >= Self.criticalPriority
   }
 
   /// Prefers the nominated node if preemption works there. `earlierVictims` are the victims that
   /// this plan has chosen for other pods. The search starts at the node index `first`.
-  func choose(
+  func chooseNodeAndVictims(
     in snapshot: SchedulerSnapshot, from first: Int, earlierVictims: Set<StoreKey>,
     budgets: inout DisruptionBudgetTracker
-  ) -> Result<Choice, Failure> {
+  ) -> Result<NodeAndVictims, Failure> {
     if let nodeIndex = signature.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }),
-      case .success(let choice) = choice(at: nodeIndex, in: snapshot, earlierVictims, &budgets)
+      case .success(let choice) = selectVictims(at: nodeIndex, in: snapshot, earlierVictims, &budgets)
     {
       return .success(choice)
     }
-    var (choices, failure) = ([Choice](), Failure.notHelpful)
+    var (choices, failure) = ([NodeAndVictims](), Failure.notHelpful)
     for offset in snapshot.nodes.indices where choices.count < Self.choicesMax {
       let nodeIndex = (first + offset) % snapshot.nodes.count
       guard snapshot.nodes[nodeIndex].assignedPods.contains(where: { $0.priority < priorityLimit })
       else {
         continue
       }
-      switch choice(at: nodeIndex, in: snapshot, earlierVictims, &budgets) {
+      switch selectVictims(at: nodeIndex, in: snapshot, earlierVictims, &budgets) {
       case .success(let choice): choices.append(choice)
       case .failure(.budget): failure = .budget
       case .failure(.notHelpful): break
@@ -66,12 +66,12 @@ struct Preemption {
 
   /// Removes all lower-priority pods, and then adds back as many as possible: first those that a
   /// budget protects, then the more important ones.
-  private func choice(
+  private func selectVictims(
     at nodeIndex: Int, in snapshot: SchedulerSnapshot, _ earlierVictims: Set<StoreKey>,
     _ budgets: inout DisruptionBudgetTracker
-  ) -> Result<Choice, Failure> {
+  ) -> Result<NodeAndVictims, Failure> {
     let node = snapshot.nodes[nodeIndex]
-    guard StaticFilters.failure(of: signature.requirements, by: node) == nil else {
+    guard StaticFilters.firstFailure(of: signature.requirements, by: node) == nil else {
       return .failure(.notHelpful)
     }
     var (trial, lowerPriority) = (PreemptionTrial(filters, on: node), [AssignedPod]())
@@ -86,7 +86,7 @@ struct Preemption {
     // pods.
     guard trial.fits else { return .failure(.notHelpful) }
     lowerPriority.sort(by: Self.isMoreImportant)
-    let protected = budgets.protected(among: lowerPriority.reversed().map(\.pod))
+    let protected = budgets.protectedPodKeys(among: lowerPriority.reversed().map(\.pod))
     var victims: [AssignedPod] = []
     for isProtected in [true, false] {
       for assigned in lowerPriority where protected.contains(assigned.pod.key) == isProtected {
@@ -96,11 +96,11 @@ struct Preemption {
         victims.append(assigned)
       }
     }
-    let violations = budgets.protected(among: victims.map(\.pod)).count
+    let violations = budgets.protectedPodKeys(among: victims.map(\.pod)).count
     guard violations == 0 || mayViolateBudgets else { return .failure(.budget) }
     victims.sort(by: Self.isMoreImportant)
     return .success(
-      Choice(
+      NodeAndVictims(
         nodeIndex: nodeIndex, victims: victims, violatedBudgets: violations,
         isForced: mayViolateBudgets))
   }
@@ -112,7 +112,7 @@ struct Preemption {
   }
 }
 
-extension Preemption.Choice {
+extension Preemption.NodeAndVictims {
   /// Kubernetes' order of candidates: the fewest violated budgets, the lowest priority of the first
   /// victim, the fewest victims, the lowest sum of priorities, the newest first victim.
   fileprivate var cost: [Int64] {

@@ -5,7 +5,7 @@ struct ClusterChanges {
   /// The nodes from which a pod was removed.
   private var freed: Set<String> = []
   /// The classes of the pods that were added or removed.
-  private var podClasses: Set<PodClass> = []
+  private var podClasses: Set<PodEquivalenceClass> = []
   /// The pod groups in which another pod was bound.
   private(set) var grownGroups: Set<PodGroup.Name> = []
   /// The previous state of each changed node, or nil for a new node.
@@ -50,7 +50,7 @@ struct ClusterChanges {
   }
 
   /// Returns whether the pod might fit now, or a node now rejects it for a different reason.
-  func mayHelp(_ signature: PodSignature, in snapshot: SchedulerSnapshot) -> Bool {
+  func mayAffectScheduling(_ signature: PodSchedulingSignature, in snapshot: SchedulerSnapshot) -> Bool {
     let (pod, hasClaims) = (signature.requirements, signature.claimOwnerUID != nil)
     let hasInterPodTerms =
       signature.podClass.interPodTerms != nil || !snapshot.classesWithAffinity.isEmpty
@@ -59,15 +59,15 @@ struct ClusterChanges {
     if podClasses.contains(where: topology.isAffected) { return true }
     let canPreempt = signature.mayPreempt && snapshot.hasPod(below: signature.priority)
     for name in freed {
-      guard let node = snapshot.node(named: name), StaticFilters.failure(of: pod, by: node) == nil
+      guard let node = snapshot.node(named: name), StaticFilters.firstFailure(of: pod, by: node) == nil
       else { continue }
       if canPreempt || ResourceFilters.fits(pod, on: node) { return true }
     }
     return formerNodes.contains { name, before in
       guard let before, let node = snapshot.node(named: name) else { return true }
-      let failure = StaticFilters.failure(of: pod, by: node)
+      let failure = StaticFilters.firstFailure(of: pod, by: node)
       // Node labels determine topology domains and the reachability of volumes.
-      return failure != StaticFilters.failure(of: pod, by: before)
+      return failure != StaticFilters.firstFailure(of: pod, by: before)
         || (failure == nil && !node.hasSameCapacity(of: before)) || hasInterPodTerms || hasClaims
     }
   }

@@ -21,13 +21,13 @@ struct QueueCursor: Comparable {
   ) {
     (self.bucket, creationOrder, priority) = (bucket, CreationOrder(pod), pod.pod?.priority ?? 0)
     isPinned =
-      pod.nominatedNode != nil || VolumeBindingTracker.isPinned(pod, in: view)
+      pod.nominatedNode != nil || VolumeBindingTracker.hasNodeBoundVolume(pod, in: view)
       || PodGroup(pod.meta).flatMap { snapshot.groups[$0.name] } != nil
     let requested = pod.pod?.requirements.requests ?? ResourceAmounts()
     let allocatable = (packs ? snapshot.nodes.first?.info.allocatable : nil) ?? ResourceAmounts()
     size =
-      Score.share(requested.cpuMilli, of: allocatable.cpuMilli)
-      + Score.share(requested.memoryBytes, of: allocatable.memoryBytes)
+      Score.proportionalScore(requested.cpuMilli, of: allocatable.cpuMilli)
+      + Score.proportionalScore(requested.memoryBytes, of: allocatable.memoryBytes)
   }
 
   func advanced(to pod: StoredObject) -> QueueCursor {

@@ -20,7 +20,7 @@ struct SchedulingQueue {
 
   struct Bucket {
     enum Name: Hashable {
-      case equivalent(PodSignature)
+      case equivalent(PodSchedulingSignature)
       /// The pods of a group are scheduled together, even if they differ.
       case group(PodGroup.Name)
     }
@@ -29,12 +29,12 @@ struct SchedulingQueue {
     /// Sorted by `CreationOrder`.
     fileprivate(set) var pods: [StoredObject] = []
     /// The reason why the bucket was last found unschedulable.
-    fileprivate var verdict: SchedulingVerdict?
+    fileprivate var verdict: UnschedulableVerdict?
     fileprivate var unreportedPods: Set<StoreKey> = []
     /// No pod's status may be updated before this time.
     fileprivate var nextReportTime: WallTime?
 
-    fileprivate func index(of pod: StoredObject) -> Int {
+    fileprivate func sortedIndex(of pod: StoredObject) -> Int {
       let order = CreationOrder(pod)
       var (low, high) = (0, pods.count)
       while low < high {
@@ -62,7 +62,7 @@ struct SchedulingQueue {
   /// Removes a pod and returns the number of its bucket.
   private mutating func remove(_ pod: StoredObject) -> Int? {
     guard let number = bucketOfPod.removeValue(forKey: pod.key),
-      let index = buckets[number]?.index(of: pod)
+      let index = buckets[number]?.sortedIndex(of: pod)
     else { return nil }
     buckets[number]?.pods.remove(at: index)
     buckets[number]?.unreportedPods.remove(pod.key)
@@ -72,9 +72,9 @@ struct SchedulingQueue {
 
   private mutating func add(_ pod: StoredObject) {
     let group = PodGroup(pod.meta)
-    let name = group.map { Bucket.Name.group($0.name) } ?? .equivalent(PodSignature(pod))
+    let name = group.map { Bucket.Name.group($0.name) } ?? .equivalent(PodSchedulingSignature(pod))
     let number = numbers[name] ?? addBucket(name)
-    let index = buckets[number]?.index(of: pod) ?? 0
+    let index = buckets[number]?.sortedIndex(of: pod) ?? 0
     bucketOfPod[pod.key] = number
     buckets[number]?.pods.insert(pod, at: index)
     if group != nil { active.insert(number) }
@@ -93,7 +93,7 @@ struct SchedulingQueue {
 
   // MARK: - Unschedulable pods
 
-  mutating func markUnschedulable(_ number: Int, because verdict: SchedulingVerdict) {
+  mutating func markUnschedulable(_ number: Int, because verdict: UnschedulableVerdict) {
     active.remove(number)
     bucketsToReport.insert(number)
     guard var bucket = buckets[number], bucket.verdict != verdict else { return }
@@ -103,17 +103,17 @@ struct SchedulingQueue {
     buckets[number] = bucket
   }
 
-  mutating func reactivate(by changes: ClusterChanges, in snapshot: SchedulerSnapshot) {
+  mutating func reactivateBuckets(by changes: ClusterChanges, in snapshot: SchedulerSnapshot) {
     guard hasUnschedulable, !changes.isEmpty else { return }
     active.formUnion(changes.grownGroups.compactMap { numbers[.group($0)] })
     for (number, bucket) in buckets where !active.contains(number) {
-      let signatures: Set<PodSignature> =
+      let signatures: Set<PodSchedulingSignature> =
         switch bucket.name {
         case .equivalent(let signature): [signature]
-        case .group: Set(bucket.pods.map(PodSignature.init))
+        case .group: Set(bucket.pods.map(PodSchedulingSignature.init))
         }
       let isHeldByBudget = bucket.verdict?.preemption == .budget
-      if signatures.contains(where: { changes.mayHelp($0, in: snapshot) })
+      if signatures.contains(where: { changes.mayAffectScheduling($0, in: snapshot) })
         || (isHeldByBudget && changes.budgetsChanged)
       {
         active.insert(number)
@@ -123,8 +123,8 @@ struct SchedulingQueue {
 
   /// Adds the steps that report why pods are unschedulable, up to `stepsMax` in total. The pods in
   /// `reserved` are skipped: they were assigned a node before their bucket became unschedulable.
-  mutating func addReportSteps(
-    in plan: inout Plan, stepsMax: Int, reserved: Set<StoreKey>, now: WallTime
+  mutating func addUnschedulableReportSteps(
+    in plan: inout ReconcilePlan, stepsMax: Int, reserved: Set<StoreKey>, now: WallTime
   ) {
     for number in bucketsToReport.subtracting(active).sorted() {
       guard var bucket = buckets[number], let verdict = bucket.verdict else { continue }

@@ -9,7 +9,7 @@ struct CandidateNodes {
 
 /// Scores the candidate nodes for a pod.
 struct NodeScores {
-  let signature: PodSignature
+  let signature: PodSchedulingSignature
   let topology: TopologyCounts
   let profile: SchedulerProfile
   let candidates: CandidateNodes
@@ -39,28 +39,28 @@ struct NodeScores {
     let pod = signature.requirements
     switch plugin {
     case .taintToleration:
-      return Self.normalized(scoreEach { Self.untoleratedTaints(pod, $0) }).map { Score.max - $0 }
+      return Self.normalizedScores(scoreEachCandidate { Self.untoleratedTaintCount(pod, $0) }).map { Score.max - $0 }
     case .nodeAffinity:
       return pod.preferredNodes.isEmpty
-        ? nil : Self.normalized(scoreEach { Self.nodeAffinityWeight(pod, $0) })
+        ? nil : Self.normalizedScores(scoreEachCandidate { Self.nodeAffinityWeight(pod, $0) })
     case .podTopologySpread: return spreading?.scores
     case .interPodAffinity: return interPodAffinity
-    case .nodeResourcesFit: return scoreEach { profile.resources.fit(pod, on: $0) }
-    case .balancedAllocation: return scoreEach { ResourceScores.balance(pod, on: $0) }
-    case .imageLocality: return snapshot.imageNodeCounts.isEmpty ? nil : scoreEach(imageLocality)
+    case .nodeResourcesFit: return scoreEachCandidate { profile.resources.fitScore(pod, on: $0) }
+    case .balancedAllocation: return scoreEachCandidate { ResourceScores.balancedAllocationScore(pod, on: $0) }
+    case .imageLocality: return snapshot.imageNodeCounts.isEmpty ? nil : scoreEachCandidate(imageLocalityScore)
     }
   }
 
-  private func scoreEach(_ score: (NodeState) -> Int64) -> [Int64] {
+  private func scoreEachCandidate(_ score: (NodeState) -> Int64) -> [Int64] {
     candidates.indexes.map { score(snapshot.nodes[$0]) }
   }
 
-  private static func normalized(_ numbers: [Int64]) -> [Int64] {
+  private static func normalizedScores(_ numbers: [Int64]) -> [Int64] {
     let most = numbers.max() ?? 0
-    return numbers.map { Score.share($0, of: most) }
+    return numbers.map { Score.proportionalScore($0, of: most) }
   }
 
-  static func untoleratedTaints(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
+  static func untoleratedTaintCount(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
     Int64(
       node.info.taints.count { taint in
         taint.effect == .preferNoSchedule && !pod.tolerations.contains { $0.tolerates(taint) }
@@ -87,34 +87,34 @@ struct NodeScores {
       $0.role == .preferred || $0.role == .existingAffinity
     }
     guard !counts.isEmpty else { return nil }
-    let sums = scoreEach { node in
+    let sums = scoreEachCandidate { node in
       counts.reduce(0) { sum, entry in
-        sum + entry.count(at: node)
+        sum + entry.podCount(at: node)
           * (entry.role == .existingAffinity ? profile.hardPodAffinityWeight : 1)
       }
     }
     let least = sums.min() ?? 0
-    return Self.normalized(sums.map { $0 - least })
+    return Self.normalizedScores(sums.map { $0 - least })
   }
 
   /// Scores the image bytes that need no pull, between 23 MiB and 1,000 MiB per container. Each
   /// image is scaled by the share of nodes that have it, so that the first node to pull it does not
   /// attract all pods.
-  private func imageLocality(_ node: NodeState) -> Int64 {
+  private func imageLocalityScore(_ node: NodeState) -> Int64 {
     let bytes = signature.images.reduce(Int64(0)) { sum, image in
-      guard let (name, size) = node.image(image) else { return sum }
+      guard let (name, size) = node.findImage(image) else { return sum }
       let part = size / Int64(snapshot.nodes.count) * (snapshot.imageNodeCounts[name] ?? 0)
       return saturatingSum(sum, part)
     }
     let (least, most) = (Int64(23) << 20, Int64(signature.images.count) * 1000 << 20)
-    return Score.share(bytes - least, of: most - least)
+    return Score.proportionalScore(bytes - least, of: most - least)
   }
 }
 
 extension NodeState {
   /// Finds an image by a pod's reference. Nodes report full names, such as
   /// `docker.io/library/nginx:latest`.
-  func image(_ reference: String) -> (name: String, bytes: Int64)? {
+  func findImage(_ reference: String) -> (name: String, bytes: Int64)? {
     guard !images.isEmpty else { return nil }
     let hasTag = reference.reversed().prefix { $0 != "/" }.contains(":")
     for prefix in ["", "docker.io/", "docker.io/library/"] {

@@ -4,23 +4,23 @@ import Objects
 /// nodes.
 struct ResourceScores: Equatable {
   var strategy = Strategy.leastAllocated
-  var resources = [Resource(name: "cpu", weight: 1), Resource(name: "memory", weight: 1)]
+  var resources = [WeightedResource(name: "cpu", weight: 1), WeightedResource(name: "memory", weight: 1)]
 
   enum Strategy: Hashable {
     case leastAllocated
     case mostAllocated
     /// RequestedToCapacityRatio: a piecewise linear function through points of increasing
     /// utilization.
-    case ratio([Point])
+    case ratio([ShapePoint])
   }
 
   /// Both numbers are in the unit of scores.
-  struct Point: Hashable {
+  struct ShapePoint: Hashable {
     let utilization: Int64
     let score: Int64
   }
 
-  struct Resource: Equatable {
+  struct WeightedResource: Equatable {
     let name: String
     let weight: Int64
   }
@@ -29,7 +29,7 @@ struct ResourceScores: Equatable {
   var packs: Bool { score(at: Score.max) > score(at: 0) }
 
   /// NodeResourcesFit: the weighted mean of the resources' scores.
-  func fit(_ pod: PodRequirements, on node: NodeState) -> Int64 {
+  func fitScore(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     var (sum, weights) = (Int64(0), Int64(0))
     for resource in resources {
       guard let utilization = Self.utilization(of: resource.name, pod, node) else { continue }
@@ -41,12 +41,12 @@ struct ResourceScores: Equatable {
 
   /// NodeResourcesBalancedAllocation: prefers similar CPU and memory utilization. The standard
   /// deviation of two numbers is half their difference. A pod that requests neither scores 0.
-  static func balance(_ pod: PodRequirements, on node: NodeState) -> Int64 {
+  static func balancedAllocationScore(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     guard pod.requests.cpuMilli > 0 || pod.requests.memoryBytes > 0 else { return 0 }
-    let cpu = Score.share(
+    let cpu = Score.proportionalScore(
       saturatingSum(node.requested.cpuMilli, pod.requests.cpuMilli),
       of: node.info.allocatable.cpuMilli)
-    let memory = Score.share(
+    let memory = Score.proportionalScore(
       saturatingSum(node.requested.memoryBytes, pod.requests.memoryBytes),
       of: node.info.allocatable.memoryBytes)
     return Score.max - abs(cpu - memory) / 2
@@ -67,7 +67,7 @@ struct ResourceScores: Equatable {
       guard requested > 0 || name == "ephemeral-storage" else { return nil }
       used = saturatingSum(node.requested.amount(ofAny: name), requested)
     }
-    return allocatable > 0 ? Score.share(used, of: allocatable) : nil
+    return allocatable > 0 ? Score.proportionalScore(used, of: allocatable) : nil
   }
 
   private func score(at utilization: Int64) -> Int64 {

@@ -23,7 +23,7 @@ enum Score {
   static let max: Int64 = 10_000
 
   /// Returns `part` of `total` as a score, or 0 if `total` is 0.
-  static func share(_ part: Int64, of total: Int64) -> Int64 {
+  static func proportionalScore(_ part: Int64, of total: Int64) -> Int64 {
     guard total > 0 else { return 0 }
     let bounded = Swift.min(Swift.max(0, part), total)
     // The product of two such numbers may need more than 64 bits; the share never does.

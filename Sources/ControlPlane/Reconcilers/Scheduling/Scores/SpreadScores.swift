@@ -8,27 +8,27 @@ struct SpreadScores {
   private var requiresLabels = false
 
   /// The default `maxSkew` values for pods without their own constraints. Nil disables one.
-  struct Defaults: Equatable {
+  struct DefaultMaxSkews: Equatable {
     var overNodes: Int64? = 3
     var overZones: Int64? = 5
 
-    static let none = Defaults(overNodes: nil, overZones: nil)
+    static let none = DefaultMaxSkews(overNodes: nil, overZones: nil)
   }
 
   /// Scores by a pod's own `ScheduleAnyway` constraints.
-  init(_ spreads: [SpreadCount], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot) {
+  init(_ spreads: [SpreadConstraintCounts], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot) {
     requiresLabels = true
     for spread in spreads where !spread.term.isRequired {
       let domains = candidates.indexes.map {
-        snapshot.nodes[$0].domain(spread.term.topologyKey)
+        snapshot.nodes[$0].topologyDomain(spread.term.topologyKey)
       }
-      add(domains, spread.byDomain, maxSkew: spread.term.maxSkew)
+      addConstraint(domains, spread.byDomain, maxSkew: spread.term.maxSkew)
     }
   }
 
   /// Spreads a pod's siblings over nodes and zones.
   init(
-    _ siblingCounts: SchedulerSnapshot.SiblingCounts, _ defaults: Defaults,
+    _ siblingCounts: SchedulerSnapshot.SiblingCounts, _ defaults: DefaultMaxSkews,
     _ candidates: CandidateNodes,
     _ snapshot: SchedulerSnapshot
   ) {
@@ -37,12 +37,12 @@ struct SpreadScores {
         (candidates.indexes.map { siblingCounts.byNode[$0] ?? 0 }, candidates.count, maxSkew))
     }
     if let maxSkew = defaults.overZones {
-      add(
+      addConstraint(
         candidates.indexes.map { snapshot.nodes[$0].zone }, siblingCounts.byZone, maxSkew: maxSkew)
     }
   }
 
-  private mutating func add(_ domains: [String?], _ counts: [String: Int64], maxSkew: Int64) {
+  private mutating func addConstraint(_ domains: [String?], _ counts: [String: Int64], maxSkew: Int64) {
     let distinct = Set(domains.lazy.compactMap { $0 }).count
     columns.append((domains.map { $0.map { counts[$0] ?? 0 } }, distinct, maxSkew))
   }
@@ -53,7 +53,7 @@ struct SpreadScores {
     guard let count = columns.first?.counts.count else { return nil }
     var sums = [Double?](repeating: 0, count: count)
     for (counts, domains, maxSkew) in columns {
-      let weight = Self.logarithm(Double(domains + 2))
+      let weight = Self.naturalLogarithm(Double(domains + 2))
       for index in sums.indices {
         if let pods = counts[index] {
           sums[index]? += Double(pods) * weight + Double(maxSkew - 1)
@@ -67,12 +67,12 @@ struct SpreadScores {
     let (least, most) = (known.min() ?? 0, known.max() ?? 0)
     return rawScores.map { rawScore in
       guard let rawScore else { return 0 }
-      return most == 0 ? Score.max : Score.share(most + least - rawScore, of: most)
+      return most == 0 ? Score.max : Score.proportionalScore(most + least - rawScore, of: most)
     }
   }
 
   /// The natural logarithm, computed with the atanh series because this target does not link libm.
-  private static func logarithm(_ number: Double) -> Double {
+  private static func naturalLogarithm(_ number: Double) -> Double {
     let ratio = (number.significand - 1) / (number.significand + 1)
     var (sum, power) = (0.0, ratio)
     for odd in stride(from: 1.0, to: 20, by: 2) {

@@ -7,20 +7,20 @@ struct AssignedPod {
   let name: String
   let requirements: PodRequirements
   let priority: Int64
-  let podClass: PodClass
-  let siblings: Siblings?
+  let podClass: PodEquivalenceClass
+  let siblings: SiblingGroup?
   let group: PodGroup.Name?
 
   /// `state` applies unless the pod is being deleted.
-  init(_ pod: StoredObject, state: PodClass.State = .active) {
+  init(_ pod: StoredObject, state: PodEquivalenceClass.State = .active) {
     let (meta, info) = (pod.meta, pod.pod)
     (self.pod, name) = (pod, pod.objectKey?.name ?? "")
     requirements = info?.requirements ?? .none
     priority = info?.priority ?? 0
-    podClass = PodClass(
+    podClass = PodEquivalenceClass(
       namespace: meta.namespace, labels: meta.labels, interPodTerms: info?.affinityRules,
       state: meta.isBeingDeleted ? .terminating : state)
-    siblings = Siblings(meta)
+    siblings = SiblingGroup(meta)
     group = PodGroup(meta)?.name
   }
 
@@ -42,13 +42,13 @@ struct AssignedPod {
 
 /// A class of pods that no affinity or spread constraint can distinguish. Terms are matched once
 /// per class instead of once per pod.
-final class PodClass: Hashable, Sendable {
+final class PodEquivalenceClass: Hashable, Sendable {
   let namespace: String
   let labels: [String: String]
   let interPodTerms: PodAffinityRules?
   let state: State
   /// The hash, computed once because a class is a member of many sets.
-  private let digest = Memo<Int>()
+  private let digest = LazyValue<Int>()
 
   init(namespace: String, labels: [String: String], interPodTerms: PodAffinityRules?, state: State)
   {
@@ -56,7 +56,7 @@ final class PodClass: Hashable, Sendable {
     (self.interPodTerms, self.state) = (interPodTerms, state)
   }
 
-  static func == (left: PodClass, right: PodClass) -> Bool {
+  static func == (left: PodEquivalenceClass, right: PodEquivalenceClass) -> Bool {
     left === right
       || left.state == right.state && left.namespace == right.namespace
         && left.labels == right.labels && left.interPodTerms == right.interPodTerms
@@ -83,7 +83,7 @@ final class PodClass: Hashable, Sendable {
 }
 
 /// Pods that do the same work, and are spread so that one node failure does not affect all of them.
-enum Siblings: Hashable {
+enum SiblingGroup: Hashable {
   /// The pods of one controller.
   case owner(uid: String)
   /// Pods without a controller that have the same namespace and labels.

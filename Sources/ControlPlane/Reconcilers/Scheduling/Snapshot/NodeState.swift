@@ -6,7 +6,7 @@ import Objects
 struct NodeState {
   /// The latest Node object. A bind compares it, so it is updated with every write.
   var object: StoredObject
-  private let fixed: FixedState
+  private let fixed: StaticProperties
   private(set) var assignedPods: [AssignedPod] = []
   private(set) var requested = ResourceAmounts()
   /// Like `requested`, but with a small default for containers without requests. Used for scores.
@@ -21,7 +21,7 @@ struct NodeState {
 
   /// The part that no placement changes. It is a single reference, because a search copies every
   /// state that it visits.
-  private final class FixedState: Sendable {
+  private final class StaticProperties: Sendable {
     let name: String
     let meta: ObjectMeta
     let info: NodeSummary
@@ -42,7 +42,7 @@ struct NodeState {
 
   init?(_ object: StoredObject) {
     guard let info = object.node, let key = object.objectKey else { return nil }
-    (self.object, fixed) = (object, FixedState(object, key.name, info))
+    (self.object, fixed) = (object, StaticProperties(object, key.name, info))
   }
 
   /// The name from the key, which the object's metadata might contradict.
@@ -54,9 +54,9 @@ struct NodeState {
   var images: [String: Int64] { fixed.images }
 
   /// Returns the value of a topology label. The two most common labels are cached.
-  func domain(_ key: String) -> String? {
-    if key.hasBytes(of: Self.zoneLabel) { return fixed.zone }
-    return key.hasBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]
+  func topologyDomain(_ key: String) -> String? {
+    if key.hasSameBytes(of: Self.zoneLabel) { return fixed.zone }
+    return key.hasSameBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]
   }
 
   var podCount: Int64 { Int64(assignedPods.count) }
@@ -73,7 +73,7 @@ struct NodeState {
 
   mutating func add(_ assigned: AssignedPod) {
     assignedPods.append(assigned)
-    count(assigned.requirements)
+    addRequests(assigned.requirements)
   }
 
   mutating func remove(_ pod: StoreKey) -> AssignedPod? {
@@ -81,12 +81,12 @@ struct NodeState {
     let assigned = assignedPods.remove(at: index)
     // The sums saturate, so they are recomputed instead of decremented.
     (requested, scoredCPUMilli, scoredMemoryBytes, ports) = (ResourceAmounts(), 0, 0, [])
-    for index in assignedPods.indices { count(assignedPods[index].requirements) }
+    for index in assignedPods.indices { addRequests(assignedPods[index].requirements) }
     return assigned
   }
 
   /// Replaces a pod with a newer, equivalent version.
-  mutating func refresh(_ pod: StoredObject) {
+  mutating func replacePod(_ pod: StoredObject) {
     guard let index = index(of: pod.key) else { return }
     assignedPods[index].pod = pod
   }
@@ -99,7 +99,7 @@ struct NodeState {
     }
   }
 
-  private mutating func count(_ requirements: PodRequirements) {
+  private mutating func addRequests(_ requirements: PodRequirements) {
     requested.add(requirements.requests)
     scoredCPUMilli = saturatingSum(scoredCPUMilli, requirements.scoredCPUMilli)
     scoredMemoryBytes = saturatingSum(scoredMemoryBytes, requirements.scoredMemoryBytes)

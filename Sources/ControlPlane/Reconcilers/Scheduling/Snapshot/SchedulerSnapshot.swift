@@ -7,11 +7,11 @@ struct SchedulerSnapshot {
   private(set) var nodes: [NodeState] = []
   private(set) var nodeIndexes: [String: Int] = [:]
   /// The number of pods of each class on each node.
-  private(set) var podClasses: [PodClass: [Int: Int64]] = [:]
+  private(set) var podClasses: [PodEquivalenceClass: [Int: Int64]] = [:]
   /// The pod classes whose affinities may affect other pods.
-  private(set) var classesWithAffinity: Set<PodClass> = []
+  private(set) var classesWithAffinity: Set<PodEquivalenceClass> = []
   private var podClassIndex = PodClassIndex()
-  private(set) var siblingCounts: [Siblings: SiblingCounts] = [:]
+  private(set) var siblingCounts: [SiblingGroup: SiblingCounts] = [:]
   /// The number of pods with each priority.
   private(set) var priorities: [Int64: Int64] = [:]
   /// The number of bound, non-terminating pods in each pod group.
@@ -45,14 +45,14 @@ struct SchedulerSnapshot {
 
   /// Returns a superset of the classes that this one's terms select, or whose terms select this
   /// one.
-  func podClasses(relatedTo podClass: PodClass) -> [PodClass] {
+  func podClasses(relatedTo podClass: PodEquivalenceClass) -> [PodEquivalenceClass] {
     podClassIndex.candidates(for: podClass).map(Array.init) ?? Array(podClasses.keys)
   }
 
   func hasPod(below priority: Int64) -> Bool { priorities.keys.contains { $0 < priority } }
 
   /// Returns the indexes of the nodes that changed since a version, or nil if it is too old.
-  func changes(since earlier: Int) -> ArraySlice<Int>? {
+  func changedNodeIndexes(since earlier: Int) -> ArraySlice<Int>? {
     version - earlier <= journal.count ? journal.suffix(version - earlier) : nil
   }
 
@@ -60,17 +60,17 @@ struct SchedulerSnapshot {
 
   mutating func add(_ assigned: AssignedPod, at nodeIndex: Int) {
     nodes[nodeIndex].add(assigned)
-    count(assigned, at: nodeIndex, by: 1)
+    adjustCounts(assigned, at: nodeIndex, by: 1)
   }
 
   mutating func remove(_ pod: StoreKey, at nodeIndex: Int) {
-    if let assigned = nodes[nodeIndex].remove(pod) { count(assigned, at: nodeIndex, by: -1) }
+    if let assigned = nodes[nodeIndex].remove(pod) { adjustCounts(assigned, at: nodeIndex, by: -1) }
   }
 
-  private mutating func count(_ assigned: AssignedPod, at nodeIndex: Int, by step: Int64) {
+  private mutating func adjustCounts(_ assigned: AssignedPod, at nodeIndex: Int, by step: Int64) {
     let podClass = assigned.podClass
     let known = podClasses.count
-    podClasses[podClass, default: [:]].count(nodeIndex, by: step)
+    podClasses[podClass, default: [:]].adjustCount(nodeIndex, by: step)
     if step < 0, podClasses[podClass]?.isEmpty == true {
       podClasses[podClass] = nil
       classesWithAffinity.remove(podClass)
@@ -79,17 +79,17 @@ struct SchedulerSnapshot {
       if podClass.interPodTerms?.hasAffinities == true { classesWithAffinity.insert(podClass) }
       podClassIndex.insert(podClass)
     }
-    priorities.count(assigned.priority, by: step)
-    if let group = assigned.group, podClass.state == .active { groups.count(group, by: step) }
+    priorities.adjustCount(assigned.priority, by: step)
+    if let group = assigned.group, podClass.state == .active { groups.adjustCount(group, by: step) }
     if let siblings = assigned.siblings, podClass.state != .terminating {
-      siblingCounts[siblings, default: SiblingCounts()].byNode.count(nodeIndex, by: step)
-      if let zone = nodes[nodeIndex].zone { siblingCounts[siblings]?.byZone.count(zone, by: step) }
+      siblingCounts[siblings, default: SiblingCounts()].byNode.adjustCount(nodeIndex, by: step)
+      if let zone = nodes[nodeIndex].zone { siblingCounts[siblings]?.byZone.adjustCount(zone, by: step) }
       if step < 0, siblingCounts[siblings]?.byNode.isEmpty == true { siblingCounts[siblings] = nil }
     }
-    touch(nodeIndex)
+    markNodeChanged(nodeIndex)
   }
 
-  private mutating func touch(_ nodeIndex: Int) {
+  private mutating func markNodeChanged(_ nodeIndex: Int) {
     // Reading this many changes would cost more than examining every node.
     if journal.count > 4 * nodes.count + 64 { journal.removeAll(keepingCapacity: true) }
     journal.append(nodeIndex)
@@ -121,7 +121,7 @@ struct SchedulerSnapshot {
 
   private mutating func replace(_ old: AssignedPod?, by new: AssignedPod?) {
     if let old, let new, old.isEquivalent(new) {
-      if let nodeIndex = nodeIndexes[new.node] { nodes[nodeIndex].refresh(new.pod) }
+      if let nodeIndex = nodeIndexes[new.node] { nodes[nodeIndex].replacePod(new.pod) }
       return
     }
     if let old, let nodeIndex = nodeIndexes[old.node] { remove(old.pod.key, at: nodeIndex) }
@@ -148,7 +148,7 @@ struct SchedulerSnapshot {
         }
       }
       nodes.removeLast()
-      touch(last)
+      markNodeChanged(last)
     }
     guard let new else { return }
     nodes.append(new)
@@ -159,8 +159,8 @@ struct SchedulerSnapshot {
 
   private mutating func detachNode(_ nodeIndex: Int) {
     let node = nodes[nodeIndex]
-    for assigned in node.assignedPods { count(assigned, at: nodeIndex, by: -1) }
-    for image in node.images.keys { imageNodeCounts.count(image, by: -1) }
+    for assigned in node.assignedPods { adjustCounts(assigned, at: nodeIndex, by: -1) }
+    for image in node.images.keys { imageNodeCounts.adjustCount(image, by: -1) }
     nodeIndexes[node.name] = nil
   }
 
@@ -169,15 +169,15 @@ struct SchedulerSnapshot {
   ) {
     nodes[nodeIndex] = empty
     nodeIndexes[empty.name] = nodeIndex
-    for image in empty.images.keys { imageNodeCounts.count(image, by: 1) }
-    touch(nodeIndex)
+    for image in empty.images.keys { imageNodeCounts.adjustCount(image, by: 1) }
+    markNodeChanged(nodeIndex)
     for assigned in assignedPods { add(assigned, at: nodeIndex) }
   }
 }
 
 extension Dictionary where Value == Int64 {
   /// Adds to a key's count, and removes the key when the count is zero.
-  mutating func count(_ key: Key, by step: Int64) {
+  mutating func adjustCount(_ key: Key, by step: Int64) {
     let sum = self[key, default: 0] + step
     self[key] = sum == 0 ? nil : sum
   }

@@ -3,14 +3,14 @@ import Objects
 /// For one pod, counts the related pods in each topology domain. The InterPodAffinity and
 /// PodTopologySpread filters and scores read it.
 struct TopologyCounts {
-  private let own: PodClass
+  private let own: PodEquivalenceClass
   private let namespaceLabels: [String: [String: String]]
-  private(set) var spreads: [SpreadCount] = []
+  private(set) var spreads: [SpreadConstraintCounts] = []
   private(set) var domainCounts: [DomainCounts] = []
 
   /// The relation to other pods in the same domain. A domain is the set of nodes that share a label
   /// value.
-  enum Role {
+  enum RelationKind {
     /// They match all of the pod's required affinity terms.
     case affinity
     /// They match one of the pod's required anti-affinity terms.
@@ -24,30 +24,30 @@ struct TopologyCounts {
   }
 
   struct DomainCounts {
-    let role: Role
+    let role: RelationKind
     let topologyKey: String
     var byDomain: [String: Int64] = [:]
 
-    func count(at node: NodeState) -> Int64 {
-      node.domain(topologyKey).flatMap { byDomain[$0] } ?? 0
+    func podCount(at node: NodeState) -> Int64 {
+      node.topologyDomain(topologyKey).flatMap { byDomain[$0] } ?? 0
     }
   }
 
-  private typealias Relation = (role: Role, topologyKey: String, weight: Int64)
+  private typealias Relation = (role: RelationKind, topologyKey: String, weight: Int64)
 
-  init(of own: PodClass, namespaceLabels: [String: [String: String]]) {
+  init(of own: PodEquivalenceClass, namespaceLabels: [String: [String: String]]) {
     (self.own, self.namespaceLabels) = (own, namespaceLabels)
   }
 
-  init(of signature: PodSignature, in snapshot: SchedulerSnapshot) {
+  init(of signature: PodSchedulingSignature, in snapshot: SchedulerSnapshot) {
     self.init(of: signature.podClass, namespaceLabels: snapshot.namespaceLabels)
     let terms = own.interPodTerms?.spread ?? []
-    spreads = SpreadCount.all(of: terms, for: signature, snapshot.nodes)
+    spreads = SpreadConstraintCounts.makeEmptyCounts(of: terms, for: signature, snapshot.nodes)
     for podClass in snapshot.podClasses(relatedTo: own) {
-      let (relations, spreading) = (relations(of: podClass), spreads(counting: podClass))
+      let (relations, spreading) = (relations(of: podClass), spreadIndexes(counting: podClass))
       guard !relations.isEmpty || !spreading.isEmpty else { continue }
       for (nodeIndex, pods) in snapshot.podClasses[podClass] ?? [:] {
-        count(relations, spreading, on: snapshot.nodes[nodeIndex], by: pods)
+        adjustCounts(relations, spreading, on: snapshot.nodes[nodeIndex], by: pods)
       }
     }
   }
@@ -55,7 +55,7 @@ struct TopologyCounts {
   /// Whether no other pod affects this one.
   var isEmpty: Bool { own.interPodTerms == nil && domainCounts.isEmpty }
 
-  var requiredAffinity: [PodTerm] { own.interPodTerms?.requiredAffinity ?? [] }
+  var requiredAffinity: [ParsedPodAffinityTerm] { own.interPodTerms?.requiredAffinity ?? [] }
 
   /// Whether no pod matches the required affinities yet but the pod itself does, so that it may be
   /// the first.
@@ -65,60 +65,60 @@ struct TopologyCounts {
   }
 
   /// Returns whether adding or removing a pod of that class can change a filter's result.
-  func isAffected(by podClass: PodClass) -> Bool {
+  func isAffected(by podClass: PodEquivalenceClass) -> Bool {
     relations(of: podClass).contains { $0.role != .preferred && $0.role != .existingAffinity }
-      || (own.interPodTerms?.spread ?? []).contains { $0.isRequired && counts(podClass, for: $0) }
+      || (own.interPodTerms?.spread ?? []).contains { $0.isRequired && isCounted(podClass, for: $0) }
   }
 
   /// Counts pods that are added to a node, or removed if `step` is negative.
-  mutating func count(_ podClass: PodClass, on node: NodeState, by step: Int64) {
+  mutating func adjustCounts(_ podClass: PodEquivalenceClass, on node: NodeState, by step: Int64) {
     guard own.interPodTerms != nil || podClass.interPodTerms != nil else { return }
-    count(relations(of: podClass), spreads(counting: podClass), on: node, by: step)
+    adjustCounts(relations(of: podClass), spreadIndexes(counting: podClass), on: node, by: step)
   }
 
-  private mutating func count(
+  private mutating func adjustCounts(
     _ relations: [Relation], _ spreading: [Int], on node: NodeState, by step: Int64
   ) {
-    for index in spreading { spreads[index].count(on: node, by: step) }
+    for index in spreading { spreads[index].adjustCount(on: node, by: step) }
     for (role, key, weight) in relations {
-      guard let domain = node.domain(key) else { continue }
+      guard let domain = node.topologyDomain(key) else { continue }
       let known = domainCounts.firstIndex { $0.role == role && $0.topologyKey == key }
       if known == nil { domainCounts.append(DomainCounts(role: role, topologyKey: key)) }
-      domainCounts[known ?? domainCounts.count - 1].byDomain.count(domain, by: weight * step)
+      domainCounts[known ?? domainCounts.count - 1].byDomain.adjustCount(domain, by: weight * step)
     }
   }
 
-  private func relations(of other: PodClass) -> [Relation] {
+  private func relations(of other: PodEquivalenceClass) -> [Relation] {
     var found: [Relation] = []
-    func add(_ role: Role, _ terms: [PodTerm]?, about pod: PodClass, weight: Int64 = 1) {
+    func addRelations(_ role: RelationKind, _ terms: [ParsedPodAffinityTerm]?, about pod: PodEquivalenceClass, weight: Int64 = 1) {
       for term in terms ?? [] where selects(term, pod) {
         found.append((role, term.topologyKey, weight))
       }
     }
     if other.state != .nominated, requiredAffinity.allSatisfy({ selects($0, other) }) {
-      add(.affinity, requiredAffinity, about: other)
+      addRelations(.affinity, requiredAffinity, about: other)
     }
-    add(.antiAffinity, own.interPodTerms?.requiredAntiAffinity, about: other)
-    add(.existingAntiAffinity, other.interPodTerms?.requiredAntiAffinity, about: own)
-    add(.existingAffinity, other.interPodTerms?.requiredAffinity, about: own)
+    addRelations(.antiAffinity, own.interPodTerms?.requiredAntiAffinity, about: other)
+    addRelations(.existingAntiAffinity, other.interPodTerms?.requiredAntiAffinity, about: own)
+    addRelations(.existingAffinity, other.interPodTerms?.requiredAffinity, about: own)
     for (holder, object) in [(own, other), (other, own)] {
       for preference in holder.interPodTerms?.preferences ?? [] {
-        add(.preferred, [preference.term], about: object, weight: preference.weight)
+        addRelations(.preferred, [preference.term], about: object, weight: preference.weight)
       }
     }
     return found
   }
 
-  private func spreads(counting podClass: PodClass) -> [Int] {
-    spreads.indices.filter { counts(podClass, for: spreads[$0].term) }
+  private func spreadIndexes(counting podClass: PodEquivalenceClass) -> [Int] {
+    spreads.indices.filter { isCounted(podClass, for: spreads[$0].term) }
   }
 
-  private func counts(_ podClass: PodClass, for term: SpreadTerm) -> Bool {
+  private func isCounted(_ podClass: PodEquivalenceClass, for term: TopologySpreadTerm) -> Bool {
     podClass.namespace == own.namespace && podClass.state != .terminating
       && term.selects(podClass.labels)
   }
 
-  private func selects(_ term: PodTerm, _ pod: PodClass) -> Bool {
+  private func selects(_ term: ParsedPodAffinityTerm, _ pod: PodEquivalenceClass) -> Bool {
     term.selects(pod.labels, in: pod.namespace, withLabels: namespaceLabels[pod.namespace] ?? [:])
   }
 }

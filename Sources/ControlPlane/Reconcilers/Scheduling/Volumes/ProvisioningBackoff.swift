@@ -20,7 +20,7 @@ struct ProvisioningBackoff {
 
   /// Returns how long the pod must still wait; nil if it need not. The first rejection causes no
   /// delay, and later ones cause 1 s to 10 s, as in Kubernetes.
-  mutating func delay(of pod: StoredObject, now: WallTime) -> Duration? {
+  mutating func remainingDelay(of pod: StoredObject, now: WallTime) -> Duration? {
     guard !rejections.isEmpty else { return nil }
     var milliseconds: Int64 = 0
     for key in pod.claimKeys {

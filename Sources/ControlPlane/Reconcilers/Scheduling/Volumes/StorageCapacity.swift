@@ -38,7 +38,7 @@ enum StorageCapacity {
     switch self {
     case .unknown: return true
     case .local(let pending):
-      let text = node.object.meta.annotations[NodeStorage.reservableAnnotation]
+      let text = node.object.meta.annotations[NodeStorageReconciler.reservableAnnotation]
       guard let reservable = text.flatMap({ Quantity($0) }) else { return true }
       return saturatingSum(pending[node.name] ?? 0, bytes) <= reservable.value
     case .published(let entries):

@@ -5,7 +5,7 @@ import ReconcilerKit
 /// Tracks the claims and volumes of a view, and the choices of the current plan.
 struct VolumeBindingTracker {
   private let view: ClusterView
-  private lazy var free = PersistentVolume.free(in: view)
+  private lazy var free = PersistentVolume.unreservedVolumes(in: view)
   /// For each node, the bytes of the local volumes that are requested but not created yet.
   private lazy var pendingLocalBytes: [String: Int64] = Self.pendingLocalBytes(in: view)
   /// The cached capacity of each StorageClass that uses an external provisioner.
@@ -19,7 +19,7 @@ struct VolumeBindingTracker {
 
   /// Returns whether a volume of the pod is already tied to a node. Such a pod cannot go elsewhere,
   /// so it must be scheduled before pods that could take its capacity.
-  static func isPinned(_ pod: StoredObject, in view: ClusterView) -> Bool {
+  static func hasNodeBoundVolume(_ pod: StoredObject, in view: ClusterView) -> Bool {
     pod.claimKeys.contains {
       VolumeClaim(view[$0])?.selectedNode != nil
         || !view.members(of: .volumes(referencing: $0)).isEmpty
@@ -27,25 +27,25 @@ struct VolumeBindingTracker {
   }
 
   /// Returns nil for a pod without claims.
-  mutating func filter(for pod: StoredObject) throws(UnschedulableError) -> VolumeFilter? {
+  mutating func makeVolumeFilter(for pod: StoredObject) throws(UnschedulableError) -> VolumeFilter? {
     var filter = VolumeFilter()
     for key in pod.claimKeys {
-      let claim = try claim(key, of: pod)
+      let claim = try requireUsableClaim(key, of: pod)
       filter.claimStates.append((claim, try claimState(of: claim)))
-      if claim.isReadWriteOncePod { filter.conflictingPods.formUnion(users(of: claim)) }
+      if claim.isReadWriteOncePod { filter.conflictingPods.formUnion(consumerPodKeys(of: claim)) }
     }
     guard !filter.claimStates.isEmpty else { return nil }
     filter.limits = VolumeLimits(for: pod, in: view)
     return filter
   }
 
-  private func claim(_ key: ObjectKey, of pod: StoredObject) throws(UnschedulableError)
+  private func requireUsableClaim(_ key: ObjectKey, of pod: StoredObject) throws(UnschedulableError)
     -> VolumeClaim
   {
     let title = "persistentvolumeclaim \"\(key.name)\""
     guard let claim = VolumeClaim(view[key]) else {
       throw UnschedulableError(
-        message: EphemeralVolume.isClaim(key, of: pod)
+        message: EphemeralVolume.isEphemeralClaim(key, of: pod)
           ? "waiting for ephemeral volume controller to create the \(title)" : "\(title) not found")
     }
     if claim.phase == "Lost" {
@@ -74,7 +74,7 @@ struct VolumeBindingTracker {
     guard claim.volumeName.isEmpty, let storage = claim.storageClass(in: view),
       storage.waitsForConsumer
     else { throw UnschedulableError(message: "pod has unbound immediate PersistentVolumeClaims") }
-    return .unbound(claim.matches(among: free), storage, capacity(of: storage))
+    return .unbound(claim.matchingVolumes(among: free), storage, capacity(of: storage))
   }
 
   private mutating func capacity(of storage: StorageClass) -> StorageCapacity {
@@ -94,18 +94,18 @@ struct VolumeBindingTracker {
     }
   }
 
-  private func users(of claim: VolumeClaim) -> [StoreKey] {
+  private func consumerPodKeys(of claim: VolumeClaim) -> [StoreKey] {
     view.members(of: .users(ofClaim: claim.key))
       .filter { $0.pod?.node.isEmpty == false && $0.pod?.isTerminal == false }.map(\.key)
   }
 
   /// Records that the filter's pod is placed on a node, and returns the steps that bind or
   /// provision its volumes there.
-  mutating func reserve(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
+  mutating func reserveVolumes(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
     claimsInUse.formUnion(filter.claimStates.map(\.claim.key))
-    return (filter.choices(on: node) ?? []).map { claim, volume in
+    return (filter.chooseVolumes(on: node) ?? []).map { claim, volume in
       let guards: [Guard] = [.unchanged(claim.object), .unchanged(node.object)]
-      if let volume, let reservation = volume.reservation(for: claim) {
+      if let volume, let reservation = volume.reserveIntent(for: claim) {
         chosen[claim.key] = .binding(volume)
         free.removeAll { $0.name == volume.name }
         return Step([reservation], guards: guards)

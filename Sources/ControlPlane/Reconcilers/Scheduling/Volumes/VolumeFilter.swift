@@ -46,7 +46,7 @@ struct VolumeFilter {
 
   var guards: [Guard] { claimStates.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
 
-  func failure(by node: NodeState) -> FilterFailure? {
+  func rejectionReason(by node: NodeState) -> FilterFailure? {
     guard conflictingPods.isEmpty else { return .claimInUse }
     for (_, claimState) in claimStates {
       switch claimState {
@@ -58,7 +58,7 @@ struct VolumeFilter {
       case .unbound: break
       }
     }
-    guard let choices = choices(on: node) else { return .noVolume }
+    guard let choices = chooseVolumes(on: node) else { return .noVolume }
     if limits?.areExceeded(on: node) == true { return .volumeLimit }
     let new = choices.filter { $0.volume == nil }.map(\.claim.key)
     return hasSpace(forClaims: new, on: node) ? nil : .noStorage
@@ -81,14 +81,14 @@ struct VolumeFilter {
 
   /// Returns the volume that each unbound claim would get on a node, with nil for a new volume.
   /// Returns nil if any claim would get none.
-  func choices(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
+  func chooseVolumes(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
     var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
     for case (let claim, .unbound(let volumes, let storage, _)) in claimStates {
       let volume = volumes.first { volume in
         volume.isReachable(from: node.meta)
           && !choices.contains { $0.volume?.name == volume.name }
       }
-      guard volume != nil || storage.provisions(on: node.meta) else { return nil }
+      guard volume != nil || storage.canProvision(on: node.meta) else { return nil }
       choices.append((claim, volume))
     }
     return choices

@@ -12,7 +12,7 @@ struct VolumeLimits {
   init?(for pod: StoredObject, in view: ClusterView) {
     guard view.count(of: .csiNode) > 0 else { return nil }
     self.view = view
-    claims = Dictionary(grouping: pod.claimKeys) { Self.driver(of: $0, in: view) }
+    claims = Dictionary(grouping: pod.claimKeys) { Self.csiDriverName(of: $0, in: view) }
   }
 
   func areExceeded(on node: NodeState) -> Bool {
@@ -23,14 +23,14 @@ struct VolumeLimits {
       }
       let attached = Set(
         node.assignedPods.flatMap(\.pod.claimKeys).filter {
-          Self.driver(of: $0, in: view) == driver.name
+          Self.csiDriverName(of: $0, in: view) == driver.name
         })
       return !attached.isSuperset(of: requested) && attached.union(requested).count > limit
     }
   }
 
   /// Returns the CSI driver of a claim's volume, or the provisioner that will create the volume.
-  private static func driver(of key: ObjectKey, in view: ClusterView) -> String {
+  private static func csiDriverName(of key: ObjectKey, in view: ClusterView) -> String {
     guard let claim = VolumeClaim(view[key]) else { return "" }
     guard let volume = PersistentVolume(view[claim.volumeKey]) else {
       return claim.storageClass(in: view)?.provisioner ?? ""

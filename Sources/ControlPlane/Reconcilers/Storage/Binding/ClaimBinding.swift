@@ -4,68 +4,68 @@ import Objects
 import ReconcilerKit
 
 /// Decides the next write for one claim.
-struct ClaimBinding {
+struct ClaimBindingPlanner {
   let claim: VolumeClaim
   let view: ClusterView
   let context: PlanContext
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     // All volumes and classes that existed before the claim must be in the view.
     let createRevision = claim.object.createRevision
     guard view.syncedRevision >= createRevision else { return .waiting(for: createRevision) }
-    guard !claim.volumeName.isEmpty else { return search() }
+    guard !claim.volumeName.isEmpty else { return planVolumeSearch() }
     guard let volume = PersistentVolume(view[claim.volumeKey]) else {
-      return markLost(
+      return planLostStatus(
         "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!")
     }
-    if volume.isReserved(for: claim) { return bind(to: volume) }
+    if volume.isReserved(for: claim) { return planBinding(to: volume) }
     if volume.isFree {
-      guard !claim.wasBound, let mismatch = volume.mismatch(with: claim) else {
-        return bind(to: volume)
+      guard !claim.wasBound, let mismatch = volume.mismatchMessage(with: claim) else {
+        return planBinding(to: volume)
       }
-      return warn(
+      return planWarningEvent(
         "VolumeMismatch", "Cannot bind to requested volume \"\(volume.name)\": \(mismatch)")
     }
     guard claim.wasBound else {
-      return warn("FailedBinding", "volume \"\(volume.name)\" already bound to a different claim.")
+      return planWarningEvent("FailedBinding", "volume \"\(volume.name)\" already bound to a different claim.")
     }
-    return markLost(
+    return planLostStatus(
       "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly")
   }
 
   // MARK: - Without a volume
 
-  private func search() -> Plan {
+  private func planVolumeSearch() -> ReconcilePlan {
     guard !claim.wasBound else {
-      return markLost(
+      return planLostStatus(
         "ClaimLost",
         "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!")
     }
     guard !claim.meta.isBeingDeleted else { return .nothing }
-    if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
-    if canBindFreeVolumes, let best = bestFit { return bind(to: best) }
-    return PendingClaim(claim: claim, view: view).plan
+    if let reserved = claim.reservedVolume(in: view) { return planBinding(to: reserved) }
+    if canBindFreeVolumes, let best = bestFit { return planBinding(to: best) }
+    return PendingClaimPlanner(claim: claim, view: view).plan
   }
 
   /// Returns whether this unbound claim's plan would bind it, now that this volume is free.
   func isBindable(given volume: PersistentVolume) -> Bool {
     !claim.wasBound && !claim.meta.isBeingDeleted && canBindFreeVolumes
-      && !claim.matches(among: [volume]).isEmpty
+      && !claim.matchingVolumes(among: [volume]).isEmpty
   }
 
   /// Whether the binder may choose a volume. For WaitForFirstConsumer the scheduler chooses, unless
   /// provisioning was rejected.
   private var canBindFreeVolumes: Bool {
     claim.storageClass(in: view)?.waitsForConsumer != true
-      || claim.selectedNode != nil && !VolumeRequest.isInProgress(for: claim, in: view)
+      || claim.selectedNode != nil && !LocalVolumeRequest.isInProgress(for: claim, in: view)
   }
 
   /// The best matching volume. Ties are broken by a hash of the claim's key, so that concurrent
   /// claims do not all choose the same volume.
   private var bestFit: PersistentVolume? {
     let hash = Int(CRC32C.checksum(claim.object.keyBytes))
-    if let exact = exactFit(startingAt: hash) { return exact }
-    let matches = claim.matches(among: candidates)
+    if let exact = exactlyMatchingVolume(startingAt: hash) { return exact }
+    let matches = claim.matchingVolumes(among: candidates)
     guard let first = matches.first else { return nil }
     let tiedCount = matches.count { $0.fitRank == first.fitRank }
     return matches[hash % tiedCount]
@@ -73,29 +73,29 @@ struct ClaimBinding {
 
   /// Returns a volume that offers exactly what the claim requests, if a short search finds one. No
   /// volume can fit better, so the others need not be compared.
-  private func exactFit(startingAt offset: Int) -> PersistentVolume? {
+  private func exactlyMatchingVolume(startingAt offset: Int) -> PersistentVolume? {
     if context.plantedBug.is(.volumeBoundTwice) { return nil }
     let exactRank = (Set(claim.accessModes).count, claim.request)
-    return view.sample(32, of: .freeVolumes, startingAt: offset).lazy
+    return view.sampleMembers(32, of: .freeVolumes, startingAt: offset).lazy
       .compactMap(PersistentVolume.init)
-      .first { $0.fitRank == exactRank && !claim.matches(among: [$0]).isEmpty }
+      .first { $0.fitRank == exactRank && !claim.matchingVolumes(among: [$0]).isEmpty }
   }
 
   private var candidates: [PersistentVolume] {
     if context.plantedBug.is(.volumeBoundTwice) {
       return view.objects(.persistentVolume).compactMap(PersistentVolume.init)
     }
-    return PersistentVolume.free(in: view)
+    return PersistentVolume.unreservedVolumes(in: view)
   }
 
   // MARK: - With a volume
 
-  private func bind(to volume: PersistentVolume) -> Plan {
-    let references = [volume.reservation(for: claim), bindingUpdate(volume)].compactMap(\.self)
-    let phases = [volume.transition(to: "Bound", at: context.now), status(with: volume)]
+  private func planBinding(to volume: PersistentVolume) -> ReconcilePlan {
+    let references = [volume.reserveIntent(for: claim), bindClaimIntent(volume)].compactMap(\.self)
+    let phases = [volume.phaseUpdateIntent(to: "Bound", at: context.now), statusUpdateIntent(with: volume)]
     let intents = references.isEmpty ? phases.compactMap(\.self) : references
     guard intents.isEmpty else {
-      return Plan([Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])])
+      return ReconcilePlan([Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])])
     }
     guard claim.needsExpansion, volume.provisioner != LocalProvisioner.identity else {
       return .nothing
@@ -106,7 +106,7 @@ struct ClaimBinding {
     return .recording([event], in: view)
   }
 
-  private func bindingUpdate(_ volume: PersistentVolume) -> Intent? {
+  private func bindClaimIntent(_ volume: PersistentVolume) -> WriteIntent? {
     guard !claim.wasBound else { return nil }
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.metadata.annotations[VolumeClaim.completedAnnotation] = "yes"
@@ -119,7 +119,7 @@ struct ClaimBinding {
 
   /// Returns the status update. The capacity is copied only once, and is later updated by the
   /// resizer.
-  private func status(with volume: PersistentVolume) -> Intent? {
+  private func statusUpdateIntent(with volume: PersistentVolume) -> WriteIntent? {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.status.phase = "Bound"
     updated.status.accessModes = volume.spec.accessModes
@@ -131,13 +131,13 @@ struct ClaimBinding {
       ? nil : .updateStatus(from: claim.object, to: updated.json)
   }
 
-  private func markLost(_ reason: String, _ message: String) -> Plan {
+  private func planLostStatus(_ reason: String, _ message: String) -> ReconcilePlan {
     guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     (updated.status.phase, updated.status.accessModes, updated.status.capacity) = (
       "Lost", [], .empty
     )
-    return Plan([
+    return ReconcilePlan([
       Step(
         [.updateStatus(from: claim.object, to: updated.json)],
         guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
@@ -145,7 +145,7 @@ struct ClaimBinding {
     ])
   }
 
-  private func warn(_ reason: String, _ message: String) -> Plan {
+  private func planWarningEvent(_ reason: String, _ message: String) -> ReconcilePlan {
     .recording([.warning(claim.object, reason, message)], in: view)
   }
 }

@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// Handles a claim without a matching volume: sets the default class, passes it to its provisioner,
 /// or reports what it is waiting for.
-struct PendingClaim {
+struct PendingClaimPlanner {
   let claim: VolumeClaim
   let view: ClusterView
 
@@ -13,39 +13,39 @@ struct PendingClaim {
   static let provisionerAnnotation = "volume.kubernetes.io/storage-provisioner"
   private static let betaProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     if claim.className == nil, let name = DefaultStorageClass.name(in: view) {
       updated.spec.storageClassName = name
-      return Plan([Step([.update(from: claim.object, to: updated.json)])])
+      return ReconcilePlan([Step([.update(from: claim.object, to: updated.json)])])
     }
     guard let name = claim.className, !name.isEmpty else {
-      return report(
+      return planNormalEvent(
         "FailedBinding",
         "no persistent volumes available for this claim and no storage class is set")
     }
     guard let storage = claim.storageClass(in: view) else {
-      return fail("storageclass.storage.k8s.io \"\(name)\" not found")
+      return planFailureEvent("storageclass.storage.k8s.io \"\(name)\" not found")
     }
     if storage.waitsForConsumer, claim.selectedNode == nil {
-      return report(
+      return planNormalEvent(
         "WaitForFirstConsumer", "waiting for first consumer to be created before binding")
     }
     let provisioner = storage.provisioner
-    guard storage.provisions else { return fail("no volume plugin matched name: \(provisioner)") }
+    guard storage.provisions else { return planFailureEvent("no volume plugin matched name: \(provisioner)") }
     guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
       updated.metadata.annotations[Self.betaProvisionerAnnotation] = provisioner
       updated.metadata.annotations[Self.provisionerAnnotation] = provisioner
-      return Plan([Step([.update(from: claim.object, to: updated.json)])])
+      return ReconcilePlan([Step([.update(from: claim.object, to: updated.json)])])
     }
     guard provisioner == LocalProvisioner.identity else {
-      return awaitExternalProvisioner(provisioner)
+      return planExternalProvisioning(provisioner)
     }
-    let request = VolumeRequest(claim: claim, storage: storage)
-    return .recording(request.rejectionReason.map { [request.failure($0)] } ?? [], in: view)
+    let request = LocalVolumeRequest(claim: claim, storage: storage)
+    return .recording(request.rejectionReason.map { [request.makeFailureEvent($0)] } ?? [], in: view)
   }
 
-  private func awaitExternalProvisioner(_ provisioner: String) -> Plan {
+  private func planExternalProvisioning(_ provisioner: String) -> ReconcilePlan {
     let waiting = PlannedEvent(
       regarding: claim.object, reason: "ExternalProvisioning",
       message: """
@@ -56,11 +56,11 @@ struct PendingClaim {
     return .recording([waiting], in: view)
   }
 
-  private func report(_ reason: String, _ message: String) -> Plan {
+  private func planNormalEvent(_ reason: String, _ message: String) -> ReconcilePlan {
     .recording([PlannedEvent(regarding: claim.object, reason: reason, message: message)], in: view)
   }
 
-  private func fail(_ message: String) -> Plan {
+  private func planFailureEvent(_ message: String) -> ReconcilePlan {
     .recording([.warning(claim.object, "ProvisioningFailed", message)], in: view)
   }
 }

@@ -13,7 +13,7 @@ public struct VolumeBinder: Reconciler {
   public let name = "persistentvolume-binder"
   public let eventSource = "persistentvolume-controller"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.event), .objects(.persistentVolume), .objects(.persistentVolumeClaim),
     .objects(.storageClass),
   ]
@@ -24,16 +24,16 @@ public struct VolumeBinder: Reconciler {
     -> [WorkKey]
   {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    func members(_ group: ObjectGroup) -> [WorkKey] {
+    func memberKeys(_ group: ObjectGroup) -> [WorkKey] {
       view.members(of: group).map { .key($0.key) }
     }
     switch key.kind {
-    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(referencing: key))
+    case .persistentVolumeClaim: return [.object(key)] + memberKeys(.volumes(referencing: key))
     case .persistentVolume:
       // A free volume's own plan looks for a claim, so the unbound claims are not queued.
       let candidates: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
-      return [.object(key)] + members(.claims(referencing: key.name)) + candidates
-    case .storageClass: return members(.unboundClaims)
+      return [.object(key)] + memberKeys(.claims(referencing: key.name)) + candidates
+    case .storageClass: return memberKeys(.unboundClaims)
     // Events expire, and a claim that is still waiting must still show the reason.
     case .event where new == nil:
       return VolumeClaim(old?.involvedObject(in: view)).map { [.object($0.key)] } ?? []
@@ -41,29 +41,29 @@ public struct VolumeBinder: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(let key) = key else { return .nothing }
     if let claim = VolumeClaim(view[key]) {
-      return ClaimBinding(claim: claim, view: view, context: context).plan
+      return ClaimBindingPlanner(claim: claim, view: view, context: context).plan
     }
     guard let volume = PersistentVolume(view[key]) else { return .nothing }
-    let plan = VolumeRelease(volume: volume, view: view, now: context.now).plan
-    return plan == .nothing && volume.isFree ? offer(volume, in: view, context: context) : plan
+    let plan = VolumeReleasePlanner(volume: volume, view: view, now: context.now).plan
+    return plan == .nothing && volume.isFree ? planBindingOfFreeVolume(volume, in: view, context: context) : plan
   }
 
   /// Binds one claim that the free volume satisfies. The claim may choose a better fitting volume,
   /// so this volume is requeued.
-  private func offer(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> Plan
+  private func planBindingOfFreeVolume(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> ReconcilePlan
   {
-    func binding(_ object: StoredObject) -> ClaimBinding? {
-      VolumeClaim(object).map { ClaimBinding(claim: $0, view: view, context: context) }
+    func makeBindingPlanner(_ object: StoredObject) -> ClaimBindingPlanner? {
+      VolumeClaim(object).map { ClaimBindingPlanner(claim: $0, view: view, context: context) }
     }
     // Volumes that are created together choose among several claims, to avoid conflicts.
-    let candidates = view.first(16, of: .unboundClaims) {
-      binding($0)?.isBindable(given: volume) == true
+    let candidates = view.firstMembers(16, of: .unboundClaims) {
+      makeBindingPlanner($0)?.isBindable(given: volume) == true
     }
     guard !candidates.isEmpty,
-      var plan = binding(
+      var plan = makeBindingPlanner(
         candidates[Int(CRC32C.checksum(volume.object.keyBytes)) % candidates.count])?.plan
     else { return .nothing }
     if !plan.steps.isEmpty { plan.requeueAfter = .zero }

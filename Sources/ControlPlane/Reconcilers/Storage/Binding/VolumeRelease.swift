@@ -4,29 +4,29 @@ import Objects
 import ReconcilerKit
 
 /// Decides the next write for a volume that has no claim, or no longer has one.
-struct VolumeRelease {
+struct VolumeReleasePlanner {
   let volume: PersistentVolume
   let view: ClusterView
   let now: WallTime
 
-  var plan: Plan {
-    let claim = volume.claim(in: view)
+  var plan: ReconcilePlan {
+    let claim = volume.reservingClaim(in: view)
     // The claim's own plan binds the two.
     if claim?.volumeName == volume.name { return .nothing }
-    if volume.claimUID.isEmpty { return write(volume.transition(to: "Available", at: now)) }
-    guard let claim else { return release() }
+    if volume.claimUID.isEmpty { return planGuardedWrite(volume.phaseUpdateIntent(to: "Available", at: now)) }
+    guard let claim else { return planRelease() }
     if claim.volumeName.isEmpty { return .nothing }
     // The claim is bound to another volume, so a volume that was provisioned for it is no longer
     // needed.
-    return volume.provisioner != nil && volume.reclaimPolicy == "Delete" ? release() : unreserve()
+    return volume.provisioner != nil && volume.reclaimPolicy == "Delete" ? planRelease() : planReservationRemoval()
   }
 
-  private func release() -> Plan {
+  private func planRelease() -> ReconcilePlan {
     guard volume.phase != "Failed" else { return .nothing }
     guard volume.phase == "Released", let failure = reclaimFailure else {
-      return write(volume.transition(to: "Released", at: now))
+      return planGuardedWrite(volume.phaseUpdateIntent(to: "Released", at: now))
     }
-    return write(volume.transition(to: "Failed", message: failure.message, at: now), event: failure)
+    return planGuardedWrite(volume.phaseUpdateIntent(to: "Failed", message: failure.message, at: now), event: failure)
   }
 
   /// The Event if the reclaim policy cannot be applied. Only a provisioner deletes data, and only
@@ -45,7 +45,7 @@ struct VolumeRelease {
   }
 
   /// Removes the reservation. One that a user set is retained for the next claim of that name.
-  private func unreserve() -> Plan {
+  private func planReservationRemoval() -> ReconcilePlan {
     let mark = PersistentVolume.boundByControllerAnnotation
     var updated = CoreV1.PersistentVolume(volume.object)
     if volume.meta.annotations[mark] == nil {
@@ -54,11 +54,11 @@ struct VolumeRelease {
       updated.spec.claimRef = nil
       updated.metadata.annotations[mark] = nil
     }
-    return write(.update(from: volume.object, to: updated.json))
+    return planGuardedWrite(.update(from: volume.object, to: updated.json))
   }
 
-  private func write(_ intent: Intent?, event: PlannedEvent? = nil) -> Plan {
+  private func planGuardedWrite(_ intent: WriteIntent?, event: PlannedEvent? = nil) -> ReconcilePlan {
     guard let intent else { return .nothing }
-    return Plan([Step([intent], guards: volume.claimGuards(in: view), event: event)])
+    return ReconcilePlan([Step([intent], guards: volume.claimGuards(in: view), event: event)])
   }
 }

@@ -7,10 +7,10 @@ public import ReconcilerKit
 ///
 /// All attachments of a volume are planned under one key, so that two nodes cannot get a
 /// ReadWriteOnce volume at the same time. `NodeAttachment` has the states of one attachment.
-public struct AttachDetach: Reconciler {
+public struct AttachDetachReconciler: Reconciler {
   public let name = "attachdetach"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.csiDriver), .objects(.event), .objects(.node), .objects(.persistentVolume),
     .objects(.persistentVolumeClaim), .objects(.pod), .objects(.volumeAttachment), .nodes,
   ]
@@ -45,7 +45,7 @@ public struct AttachDetach: Reconciler {
       related = view[.desiredVolume(node: node, name: name)].map { [$0] } ?? []
     default: break
     }
-    var keys = related.flatMap { Self.volumes(of: $0, in: view) }.map(Self.key)
+    var keys = related.flatMap { Self.csiVolumeIDs(of: $0, in: view) }.map(Self.workKey)
     if case .desiredVolume(let node, _) = object.key, object.desiredCSIVolume != nil {
       keys.append(.object(ObjectKey(.node, name: node)))
     }
@@ -53,11 +53,11 @@ public struct AttachDetach: Reconciler {
   }
 
   /// No PersistentVolume can have this key, because the name contains a slash.
-  private static func key(_ volume: CSIVolumeID) -> WorkKey {
+  private static func workKey(_ volume: CSIVolumeID) -> WorkKey {
     .object(ObjectKey(.persistentVolume, name: volume.uniqueName))
   }
 
-  private static func volumes(of object: StoredObject, in view: ClusterView) -> [CSIVolumeID] {
+  private static func csiVolumeIDs(of object: StoredObject, in view: ClusterView) -> [CSIVolumeID] {
     var sources: [StoredObject?] = [object]
     switch object.objectKey?.kind {
     case Kind.pod?:
@@ -77,20 +77,20 @@ public struct AttachDetach: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key else { return .nothing }
-    if key.kind == .node { return view[key].map { status(of: $0, in: view) } ?? .nothing }
+    if key.kind == .node { return view[key].map { planNodeVolumeStatus(of: $0, in: view) } ?? .nothing }
     guard let id = CSIVolumeID(uniqueName: key.name) else { return .nothing }
     return VolumeAttachments(of: id, in: view, now: context.now).plan
   }
 
   /// Lists a node's volumes in its status, which tools check before they remove a node.
-  private func status(of node: StoredObject, in view: ClusterView) -> Plan {
+  private func planNodeVolumeStatus(of node: StoredObject, in view: ClusterView) -> ReconcilePlan {
     var updated = CoreV1.Node(node)
     (updated.status.volumesInUse, updated.status.volumesAttached) = ([], [])
     for entry in view.entries(ofNode: node.meta.name) {
-      guard let phase = NodeAttachment.Phase(entry), let name = entry.desiredCSIVolume?.uniqueName,
-        entry.json[NodeAttachment.attachesField] == true
+      guard let phase = NodeVolumeAttachment.Phase(entry), let name = entry.desiredCSIVolume?.uniqueName,
+        entry.json[NodeVolumeAttachment.attachesField] == true
       else { continue }
       if phase == .inUse || phase == .releasing { updated.status.volumesInUse.append(name) }
       if phase != .attaching {
@@ -98,6 +98,6 @@ public struct AttachDetach: Reconciler {
       }
     }
     return node.isEquivalent(to: updated.json)
-      ? .nothing : Plan([Step([.updateStatus(from: node, to: updated.json)])])
+      ? .nothing : ReconcilePlan([Step([.updateStatus(from: node, to: updated.json)])])
   }
 }

@@ -10,9 +10,9 @@ import ReconcilerKit
 ///
 /// A volume is detached only after the node has confirmed that it is unmounted, or after an
 /// administrator has deleted the Node or marked it as out of service. No timeout forces a detach.
-struct NodeAttachment {
+struct NodeVolumeAttachment {
   let node: String
-  let users: [User]
+  let users: [ConsumerPod]
   let phase: Phase?
   private let id: CSIVolumeID
   private let name: String
@@ -33,7 +33,7 @@ struct NodeAttachment {
   }
 
   /// A pod on the node that needs the volume.
-  struct User {
+  struct ConsumerPod {
     let pod: StoredObject
     let claim: VolumeClaim
     let volume: PersistentVolume
@@ -45,7 +45,7 @@ struct NodeAttachment {
     }
   }
 
-  init(of id: CSIVolumeID, to node: String, users: [User], in view: ClusterView) {
+  init(of id: CSIVolumeID, to node: String, users: [ConsumerPod], in view: ClusterView) {
     (self.id, self.node, self.users, self.view) = (id, node, users, view)
     name = id.attachmentName(node: node)
     operation = VolumeOperation(node: node, name: name, view: view)
@@ -77,15 +77,15 @@ struct NodeAttachment {
 
   var nextStep: Step? {
     guard let user = users.first, phase != .detaching else { return stepTowardDetached }
-    guard requiresAttach else { return useStep(for: user) }
+    guard requiresAttach else { return allowMountStep(for: user) }
     guard let attachment else {
-      let creation = Intent.create(.volumeAttachment, newAttachment(of: user.volume))
-      return Step((phase == nil ? [intent(.attaching, .release)] : []) + [creation])
+      let creation = WriteIntent.create(.volumeAttachment, newAttachment(of: user.volume))
+      return Step((phase == nil ? [desiredVolumeIntent(.attaching, .release)] : []) + [creation])
     }
     guard status?.attached == true, !attachment.meta.isBeingDeleted else {
-      return phase == nil ? Step([intent(.attaching, .release)]) : nil
+      return phase == nil ? Step([desiredVolumeIntent(.attaching, .release)]) : nil
     }
-    var step = useStep(for: user)
+    var step = allowMountStep(for: user)
     step?.guards.append(.unchanged(attachment))
     if phase == .attaching {
       step?.event = PlannedEvent(
@@ -98,16 +98,16 @@ struct NodeAttachment {
   private var stepTowardDetached: Step? {
     switch phase {
     case nil: return nil
-    case .inUse: return Step([intent(.releasing, .release)])
-    case .attaching: return Step([intent(.detaching, .release)])
+    case .inUse: return Step([desiredVolumeIntent(.releasing, .release)])
+    case .attaching: return Step([desiredVolumeIntent(.detaching, .release)])
     case .releasing:
-      if operation.outcome == .deleted { return Step([intent(.detaching, .release)]) }
+      if operation.outcome == .deleted { return Step([desiredVolumeIntent(.detaching, .release)]) }
       let key = ObjectKey(.node, name: node)
       guard view[key].map(PodGarbageCollector.isOutOfService) ?? !view.isUnreadable(.object(key))
       else {
         return nil
       }
-      return Step([intent(.detaching, .release)], guards: [.unchangedOrAbsent(key, in: view)])
+      return Step([desiredVolumeIntent(.detaching, .release)], guards: [.unchangedOrAbsent(key, in: view)])
     case .detaching:
       guard let attachment else {
         return Step(operation.removalIntents, guards: [.absent(.object(attachmentKey))])
@@ -117,16 +117,16 @@ struct NodeAttachment {
   }
 
   /// Returns the write that lets the node mount the volume, or nil if the entry is up to date.
-  private func useStep(for user: User) -> Step? {
+  private func allowMountStep(for user: ConsumerPod) -> Step? {
     let desired = DesiredVolumeState.use(
       .init(
         accessMode: user.volume.spec.accessModes.first ?? "",
         publishContext: status?.attachmentMetadata.dictionary ?? [:],
         expandedBytes: user.expandedBytes))
-    return desired == operation.desired ? nil : Step([intent(.inUse, desired)])
+    return desired == operation.desired ? nil : Step([desiredVolumeIntent(.inUse, desired)])
   }
 
-  private func intent(_ phase: Phase, _ desired: DesiredVolumeState) -> Intent {
+  private func desiredVolumeIntent(_ phase: Phase, _ desired: DesiredVolumeState) -> WriteIntent {
     var value = desired.json
     value["volume"] = .string(id.uniqueName)
     value["phase"] = .string(phase.rawValue)
@@ -147,14 +147,14 @@ struct NodeAttachment {
   var failures: [PlannedEvent] {
     if let error = status?.attachError?.message ?? status?.detachError?.message {
       let verb = status?.attachError == nil ? "DetachVolume.Detach" : "AttachVolume.Attach"
-      return warnings("FailedAttachVolume") { "\(verb) failed for volume \"\($0)\" : \(error)" }
+      return waitingPodWarnings("FailedAttachVolume") { "\(verb) failed for volume \"\($0)\" : \(error)" }
     }
     guard phase == .inUse, case .failed(let cause)? = operation.outcome else { return [] }
     return users.prefix(1).map { .warning($0.claim.object, "VolumeResizeFailed", cause) }
   }
 
   /// Returns a warning for each waiting pod. `message` receives the PersistentVolume's name.
-  func warnings(_ reason: String, _ message: (String) -> String) -> [PlannedEvent] {
+  func waitingPodWarnings(_ reason: String, _ message: (String) -> String) -> [PlannedEvent] {
     users.map { .warning($0.pod, reason, message($0.volume.name)) }
   }
 }

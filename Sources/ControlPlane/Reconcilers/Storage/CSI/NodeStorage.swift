@@ -6,11 +6,11 @@ import Registry
 
 /// Publishes the storage information that nodes report. CSI drivers go into the CSINode and the
 /// Node's topology labels, and the space for local volumes goes into a Node annotation.
-public struct NodeStorage: Reconciler {
+public struct NodeStorageReconciler: Reconciler {
   public let name = "node-storage"
   public let fieldManager = "kubelet"
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.csiNode), .objects(.event), .objects(.node), .nodes,
   ]
 
@@ -31,7 +31,7 @@ public struct NodeStorage: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key, let node = view[key],
       let storage = view[.actualNode(key.name)]?.json["storage"]
     else { return .nothing }
@@ -42,8 +42,8 @@ public struct NodeStorage: Reconciler {
     var drivers: [StorageV1.CSINodeDriver] = []
     var events: [PlannedEvent] = []
     for report in reported ?? [] {
-      let (driver, labels) = (Self.driver(report), report["topology"]?.object?.strings ?? [:])
-      if let problem = Self.problem(with: labels, on: updated.metadata.labels) {
+      let (driver, labels) = (Self.makeCSINodeDriver(report), report["topology"]?.object?.strings ?? [:])
+      if let problem = Self.topologyLabelError(with: labels, on: updated.metadata.labels) {
         let message = "cannot register the CSI driver \(driver.name): \(problem)"
         events.append(.warning(node, "InvalidTopology", message))
       } else {
@@ -57,14 +57,14 @@ public struct NodeStorage: Reconciler {
     }
     // The labels are written first, because a provisioner reads those that the CSINode lists.
     guard node.isEquivalent(to: updated.json) else {
-      return Plan([Step([.update(from: node, to: updated.json)])])
+      return ReconcilePlan([Step([.update(from: node, to: updated.json)])])
     }
-    let intent = reported.flatMap { _ in Self.intent(listing: drivers, of: node, in: view) }
-    return intent.map { Plan([Step([$0], guards: [.exists(node)])]) }
+    let intent = reported.flatMap { _ in Self.csiNodeIntent(listing: drivers, of: node, in: view) }
+    return intent.map { ReconcilePlan([Step([$0], guards: [.exists(node)])]) }
       ?? .recording(events, in: view)
   }
 
-  private static func driver(_ report: JSONValue) -> StorageV1.CSINodeDriver {
+  private static func makeCSINodeDriver(_ report: JSONValue) -> StorageV1.CSINodeDriver {
     StorageV1.CSINodeDriver {
       $0.name = report["name"]?.string ?? ""
       $0.nodeID = report["nodeID"]?.string ?? ""
@@ -75,9 +75,9 @@ public struct NodeStorage: Reconciler {
     }
   }
 
-  private static func problem(with topology: [String: String], on labels: StringMap) -> String? {
+  private static func topologyLabelError(with topology: [String: String], on labels: StringMap) -> String? {
     for (name, value) in topology.sorted(by: <) {
-      if NodeLabels.isRestricted(name) { return "a node is not allowed to set the label \(name)" }
+      if NodeLabelRestrictions.isRestricted(name) { return "a node is not allowed to set the label \(name)" }
       if let existing = labels[name], existing != value {
         return "it reports the label \(name)=\(value), but the Node has \(name)=\(existing); "
           + "correct the label or the driver's configuration"
@@ -86,9 +86,9 @@ public struct NodeStorage: Reconciler {
     return nil
   }
 
-  private static func intent(
+  private static func csiNodeIntent(
     listing drivers: [StorageV1.CSINodeDriver], of node: StoredObject, in view: ClusterView
-  ) -> Intent? {
+  ) -> WriteIntent? {
     let existing = view[ObjectKey(.csiNode, name: node.meta.name)]
     var updated = existing.map { StorageV1.CSINode($0) } ?? .empty
     updated.metadata.name = node.meta.name

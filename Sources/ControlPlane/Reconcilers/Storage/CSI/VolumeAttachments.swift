@@ -10,16 +10,16 @@ struct VolumeAttachments {
   private let now: WallTime
   private let volumes: [PersistentVolume]
   /// One entry for each node that has or needs the volume, sorted by node name.
-  private let nodes: [NodeAttachment]
+  private let nodes: [NodeVolumeAttachment]
 
   init(of id: CSIVolumeID, in view: ClusterView, now: WallTime) {
     (self.id, self.view, self.now) = (id, view, now)
     let members = view.members(of: .csiVolume(id))
     volumes = members.compactMap(PersistentVolume.init)
-    var users: [String: [NodeAttachment.User]] = [:]
+    var users: [String: [NodeVolumeAttachment.ConsumerPod]] = [:]
     for case .desiredVolume(let node, _) in members.map(\.key) { users[node] = [] }
     for volume in volumes {
-      guard let claim = volume.claim(in: view), claim.volumeName == volume.name else { continue }
+      guard let claim = volume.reservingClaim(in: view), claim.volumeName == volume.name else { continue }
       for pod in view.members(of: .users(ofClaim: claim.key)) {
         guard let info = pod.pod, !info.isTerminal, view[.actualNode(info.node)] != nil,
           view[ObjectKey(.node, name: info.node)] != nil
@@ -28,11 +28,11 @@ struct VolumeAttachments {
       }
     }
     nodes = users.sorted { $0.key < $1.key }.map {
-      NodeAttachment(of: id, to: $0.key, users: $0.value, in: view)
+      NodeVolumeAttachment(of: id, to: $0.key, users: $0.value, in: view)
     }
   }
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     let attachedNodes = attachedNodes
     var steps: [Step] = []
     var events: [PlannedEvent] = []
@@ -40,15 +40,15 @@ struct VolumeAttachments {
     for node in nodes {
       if node.phase == nil, node.isExclusive {
         if let other = attachedNodes.first(where: { $0 != node.node }) ?? attachingNode {
-          events += node.warnings("FailedAttachVolume") { conflict(over: $0, with: other) }
+          events += node.waitingPodWarnings("FailedAttachVolume") { multiAttachMessage(over: $0, with: other) }
           continue
         }
         attachingNode = node.node
       }
       if let step = node.nextStep { steps.append(step) } else { events += node.failures }
     }
-    guard steps.isEmpty else { return Plan(steps, order: .independent) }
-    return finishedResize.map { Plan([$0]) } ?? .recording(events, in: view)
+    guard steps.isEmpty else { return ReconcilePlan(steps, order: .independent) }
+    return finishedResize.map { ReconcilePlan([$0]) } ?? .recording(events, in: view)
   }
 
   /// The nodes to which the volume may be attached. Another controller may have attached it.
@@ -58,7 +58,7 @@ struct VolumeAttachments {
       + attachments.map { StorageV1.VolumeAttachment($0).spec.nodeName }
   }
 
-  private func conflict(over volume: String, with node: String) -> String {
+  private func multiAttachMessage(over volume: String, with node: String) -> String {
     let fix =
       view[.heartbeat(node)] == nil
       ? "; that node is not responding: after you have powered it off, run 'kubectl taint node "
@@ -77,7 +77,7 @@ struct VolumeAttachments {
       "MountVolume.NodeExpandVolume succeeded for volume \"\(user.volume.name)\" "
       + using.map(\.node).joined(separator: ", ")
     return Step(
-      [user.claim.resizeStatus(capacity: user.volume.capacity, at: now)],
+      [user.claim.resizeStatusIntent(capacity: user.volume.capacity, at: now)],
       guards: [.unchanged(user.volume.object)],
       event: PlannedEvent(
         regarding: user.claim.object, reason: "FileSystemResizeSuccessful", message: text))

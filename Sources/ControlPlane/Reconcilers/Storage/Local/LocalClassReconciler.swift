@@ -5,10 +5,10 @@ public import ReconcilerKit
 
 /// Creates the StorageClass `local-path` at startup and whenever it is deleted. Users' changes to
 /// it are preserved.
-public struct LocalClassReconciler: Reconciler {
+public struct LocalStorageClassReconciler: Reconciler {
   public let name = "storageclass"
   public let electsLeader = true
-  public let collections: [Collection] = [.objects(.storageClass)]
+  public let collections: [KeyCollection] = [.objects(.storageClass)]
 
   private static let key = ObjectKey(.storageClass, name: DefaultStorageClass.builtIn)
 
@@ -20,7 +20,7 @@ public struct LocalClassReconciler: Reconciler {
     new == nil && old?.objectKey == Self.key ? [.everything] : []
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard view[Self.key] == nil else { return .nothing }
     var storage = StorageV1.StorageClass.empty
     storage.metadata.name = Self.key.name
@@ -30,6 +30,6 @@ public struct LocalClassReconciler: Reconciler {
     storage.provisioner = LocalProvisioner.identity
     storage.volumeBindingMode = "WaitForFirstConsumer"
     storage.allowVolumeExpansion = true
-    return Plan([Step([.create(.storageClass, storage.json)])])
+    return ReconcilePlan([Step([.create(.storageClass, storage.json)])])
   }
 }

@@ -14,7 +14,7 @@ public struct LocalProvisioner: Reconciler {
   public let name = "local-provisioner"
   public let eventSource = LocalProvisioner.identity
   public let electsLeader = true
-  public let collections: [Collection] = [
+  public let collections: [KeyCollection] = [
     .objects(.event), .objects(.node), .objects(.persistentVolume),
     .objects(.persistentVolumeClaim), .objects(.storageClass), .objects(.resourceQuota),
     .objects(.limitRange), .objects(.namespace), .nodes,
@@ -39,7 +39,7 @@ public struct LocalProvisioner: Reconciler {
       case .persistentVolumeClaim:
         affected += affected.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
         affected += view.members(of: .volumes(referencing: key))
-      case .namespace where Self.owner(old) != Self.owner(new):
+      case .namespace where Self.volumeOwnerUID(old) != Self.volumeOwnerUID(new):
         let claims = view.objects(.persistentVolumeClaim, in: key.name)
         affected += claims + claims.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
       case .storageClass: affected += view.members(of: .unboundClaims)
@@ -52,11 +52,11 @@ public struct LocalProvisioner: Reconciler {
     return affected.compactMap(LocalVolumeID.init(of:)).map { .key($0.desiredKey) }
   }
 
-  private static func owner(_ namespace: StoredObject?) -> String? {
-    namespace.map { VolumeRecovery.owner(ofNamespace: $0.meta) }
+  private static func volumeOwnerUID(_ namespace: StoredObject?) -> String? {
+    namespace.map { VolumeRecovery.ownerUID(ofNamespace: $0.meta) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.desiredVolume(let node, let name)) = key,
       let location = LocalVolumeID(node: node, name: name)
     else { return .nothing }
@@ -64,7 +64,7 @@ public struct LocalProvisioner: Reconciler {
     guard let volume = PersistentVolume(view[location.volumeKey]),
       LocalVolumeID(of: volume.object) == location
     else { return LocalVolumeCreation(location: location, operation: operation, view: view).plan }
-    return LocalVolumeSync(
+    return LocalVolumeSyncPlanner(
       volume: volume, location: location, operation: operation, view: view, now: context.now
     ).plan
   }

@@ -7,27 +7,27 @@ struct LocalVolumeCreation {
   let operation: VolumeOperation
   let view: ClusterView
 
-  var plan: Plan {
+  var plan: ReconcilePlan {
     switch operation.desired {
-    case .retain: write(operation.removalIntents)
+    case .retain: planGuardedWrites(operation.removalIntents)
     case .delete, .softDelete, .deleteIfEmpty:
       operation.outcome == .deleted
-        ? write(operation.removalIntents) : request.map(provision) ?? .nothing
-    case .create, .recover: request.map(provision) ?? abandon()
-    case nil: request.map(provision) ?? .nothing
+        ? planGuardedWrites(operation.removalIntents) : request.map(planProvisioning) ?? .nothing
+    case .create, .recover: request.map(planProvisioning) ?? planUnneededVolumeDeletion()
+    case nil: request.map(planProvisioning) ?? .nothing
     case .use, .release: .nothing
     }
   }
 
   /// The request for this volume on this node, or nil if no claim needs it.
-  private var request: VolumeRequest? {
+  private var request: LocalVolumeRequest? {
     guard let claim = VolumeClaim(view.object(uid: location.claimUID)),
       LocalVolumeID(of: claim.object) == location, view[location.volumeKey] == nil,
-      claim.meta.annotations[PendingClaim.provisionerAnnotation] == LocalProvisioner.identity,
+      claim.meta.annotations[PendingClaimPlanner.provisionerAnnotation] == LocalProvisioner.identity,
       claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
-    var request = VolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwner(in: view))
+    var request = LocalVolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwnerUID(in: view))
     // A quota may be added while the node is working, and the result must match the desired state
     // that the node received.
     if case .create(let bytes) = operation.desired {
@@ -40,10 +40,10 @@ struct LocalVolumeCreation {
     return request.rejectionReason == nil ? request : nil
   }
 
-  private func provision(_ request: VolumeRequest) -> Plan {
+  private func planProvisioning(_ request: LocalVolumeRequest) -> ReconcilePlan {
     let claim = request.claim
     guard let node = view[location.nodeKey] else {
-      return reschedule(request, because: "not found")
+      return planRescheduling(request, because: "not found")
     }
     if operation.desired?.deletesData == true || operation.desired == .deleteIfEmpty {
       return .nothing
@@ -54,27 +54,27 @@ struct LocalVolumeCreation {
         regarding: claim.object, reason: "Provisioning",
         message: "External provisioner is provisioning volume for claim "
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
-      return write([operation.setDesired(request.desiredState)], event: event)
+      return planGuardedWrites([operation.desiredStateIntent(request.desiredState)], event: event)
     }
     // Until the node is tainted as well, the scheduler could choose it again.
     let isTainted =
       node.node?.taints.contains { $0.key == "node.kubernetes.io/unreachable" } == true
     if node.node?.isReady != true, isTainted, view[.heartbeat(location.node)] == nil {
-      return reschedule(request, because: "is not responding")
+      return planRescheduling(request, because: "is not responding")
     }
     switch operation.outcome {
     case .ready(let path, let reason):
-      let volume = request.volume(
+      let volume = request.makePersistentVolume(
         named: location.name, at: path, on: node.meta, unlimitedBecause: reason)
-      return write(
-        [.create(.persistentVolume, volume), operation.setDesired(.retain(bytes: bytes))],
-        event: success(claim, unlimitedBecause: request.isUnlimited ? nil : reason))
-    case .failed(let cause): return .recording([request.failure(cause)], in: view)
+      return planGuardedWrites(
+        [.create(.persistentVolume, volume), operation.desiredStateIntent(.retain(bytes: bytes))],
+        event: makeSuccessEvent(claim, unlimitedBecause: request.isUnlimited ? nil : reason))
+    case .failed(let cause): return .recording([request.makeFailureEvent(cause)], in: view)
     case .awaitsRestart, .deleted, nil: return .nothing
     }
   }
 
-  private func success(_ claim: VolumeClaim, unlimitedBecause reason: String?) -> PlannedEvent {
+  private func makeSuccessEvent(_ claim: VolumeClaim, unlimitedBecause reason: String?) -> PlannedEvent {
     let caveat = reason.map { " as a plain directory, whose size is not enforced: \($0)" }
     return PlannedEvent(
       regarding: claim.object, type: caveat == nil ? .normal : .warning,
@@ -84,40 +84,40 @@ struct LocalVolumeCreation {
 
   /// Removes the selected-node annotation, so that the scheduler chooses again. If it chooses the
   /// same unresponsive node, the claim waits for the pending deletion, which prevents a loop.
-  private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
+  private func planRescheduling(_ request: LocalVolumeRequest, because state: String) -> ReconcilePlan {
     // No other node has the data.
     if case .recover = request.desiredState {
-      return .recording([request.failure("node \"\(location.node)\" \(state)")], in: view)
+      return .recording([request.makeFailureEvent("node \"\(location.node)\" \(state)")], in: view)
     }
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
-    var intents: [Intent] = [.update(from: request.claim.object, to: updated.json)]
-    if case .create = operation.desired { intents.append(operation.setDesired(.deleteIfEmpty)) }
-    return Plan([
+    var intents: [WriteIntent] = [.update(from: request.claim.object, to: updated.json)]
+    if case .create = operation.desired { intents.append(operation.desiredStateIntent(.deleteIfEmpty)) }
+    return ReconcilePlan([
       Step(
         intents,
         guards: [
           .unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
         ],
-        event: request.failure("node \"\(location.node)\" \(state)"))
+        event: request.makeFailureEvent("node \"\(location.node)\" \(state)"))
     ])
   }
 
   /// Deletes an unneeded volume if it is empty. Waits until the view is as recent as the entry,
   /// because the claim may be missing from a stale view.
-  private func abandon() -> Plan {
+  private func planUnneededVolumeDeletion() -> ReconcilePlan {
     guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
     let entryRevision = operation.entry?.modRevision ?? 0
     return view.syncedRevision < entryRevision
-      ? .waiting(for: entryRevision) : write([operation.setDesired(.deleteIfEmpty)])
+      ? .waiting(for: entryRevision) : planGuardedWrites([operation.desiredStateIntent(.deleteIfEmpty)])
   }
 
   /// Returns a plan that is guarded by the Event's claim and that claim's namespace.
-  private func write(_ intents: [Intent], event: PlannedEvent? = nil) -> Plan {
+  private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil) -> ReconcilePlan {
     let claim = VolumeClaim(event?.regarding).map {
       [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]
     }
     let guards = (claim ?? []) + [.unchangedOrAbsent(location.volumeKey, in: view)]
-    return Plan([Step(intents, guards: guards, event: event)])
+    return ReconcilePlan([Step(intents, guards: guards, event: event)])
   }
 }

@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 
 /// A claim's request for a new local volume.
-struct VolumeRequest {
+struct LocalVolumeRequest {
   let claim: VolumeClaim
   let storage: StorageClass
   /// Whether the volume should be a plain directory, without a size limit.
@@ -57,17 +57,17 @@ struct VolumeRequest {
       return false
     }
     return storage.provisioner != LocalProvisioner.identity
-      || VolumeRequest(claim: claim, storage: storage).rejectionReason == nil
+      || LocalVolumeRequest(claim: claim, storage: storage).rejectionReason == nil
   }
 
-  func failure(_ cause: String) -> PlannedEvent {
+  func makeFailureEvent(_ cause: String) -> PlannedEvent {
     .warning(
       claim.object, "ProvisioningFailed",
       "failed to provision volume with StorageClass \"\(storage.object.meta.name)\": \(cause)")
   }
 
   /// Returns the PersistentVolume for the volume that a node has created at `path`.
-  func volume(
+  func makePersistentVolume(
     named name: String, at path: String, on node: ObjectMeta, unlimitedBecause reason: String?
   ) -> JSONObject {
     var volume = CoreV1.PersistentVolume.empty
@@ -85,7 +85,7 @@ struct VolumeRequest {
       $0.persistentVolumeReclaimPolicy = storage.fields.reclaimPolicy ?? "Delete"
       $0.storageClassName = storage.object.meta.name
       $0.nodeAffinity = .init {
-        $0.required = .init { $0.nodeSelectorTerms = [Self.term(selecting: node)] }
+        $0.required = .init { $0.nodeSelectorTerms = [Self.nodeSelectorTerm(selecting: node)] }
       }
     }
     return volume.json
@@ -93,12 +93,12 @@ struct VolumeRequest {
 
   /// Returns the node selector term. Tools expect the hostname label, but it is only known to be
   /// unique if it equals the node's name.
-  private static func term(selecting node: ObjectMeta) -> CoreV1.NodeSelectorTerm {
-    func requirement(_ key: String) -> [CoreV1.NodeSelectorRequirement] {
+  private static func nodeSelectorTerm(selecting node: ObjectMeta) -> CoreV1.NodeSelectorTerm {
+    func nodeNameRequirements(_ key: String) -> [CoreV1.NodeSelectorRequirement] {
       [.init { ($0.key, $0.operator, $0.values) = (key, "In", [node.name]) }]
     }
     return node.labels[hostLabel] == node.name
-      ? .init { $0.matchExpressions = requirement(hostLabel) }
-      : .init { $0.matchFields = requirement("metadata.name") }
+      ? .init { $0.matchExpressions = nodeNameRequirements(hostLabel) }
+      : .init { $0.matchFields = nodeNameRequirements("metadata.name") }
   }
 }

@@ -7,7 +7,7 @@ struct FilterFailureDetails {
   let node: NodeState
 
   /// Completes the sentence "the node has", with the label or volume if one is the cause.
-  func blocker(_ failure: FilterFailure) -> String {
+  func describeBlocker(_ failure: FilterFailure) -> String {
     let unmet = filters.requirements.nodeSelector.first { node.meta.labels[$0.name] != $0.value }
     if failure == .affinity, let unmet { return "no label \(unmet.name)=\(unmet.value)" }
     let unreachable = filters.volumes?.volumes.first { !$0.isReachable(from: node.meta) }
@@ -21,12 +21,12 @@ struct FilterFailureDetails {
     return failure.blocker
   }
 
-  func text(of failure: FilterFailure) -> String {
+  func detailText(of failure: FilterFailure) -> String {
     let pod = filters.requirements
     switch failure {
     case .insufficient(let name):
       let all = node.info.allocatable.amount(ofAny: name)
-      let texts = [pod.requests.amount(ofAny: name), node.free(name), all].map {
+      let texts = [pod.requests.amount(ofAny: name), node.freeAmount(name), all].map {
         quantityText($0, of: name)
       }
       return "the pod requests \(texts[0]) \(name); \(texts[1]) of \(texts[2]) is free"
@@ -35,16 +35,16 @@ struct FilterFailureDetails {
     case .ports: return portConflicts
     case .affinity: return labels
     case .spread: return skews
-    case .podAntiAffinity: return podCounts(.antiAffinity) + " matching the pod's anti-affinity"
+    case .podAntiAffinity: return describePodCounts(.antiAffinity) + " matching the pod's anti-affinity"
     case .existingAntiAffinity:
-      return podCounts(.existingAntiAffinity) + " with anti-affinity to the pod"
+      return describePodCounts(.existingAntiAffinity) + " with anti-affinity to the pod"
     case .podAffinity:
-      let domains = filters.topology.requiredAffinity.map { domain($0.topologyKey) }
+      let domains = filters.topology.requiredAffinity.map { describeDomain($0.topologyKey) }
       return "\(formatList(domains)) has no pod matching the pod's affinity"
     case .unschedulable, .taint, .pinnedElsewhere, .claimInUse, .volumeAffinity, .volumeZone,
       .volumeMissing, .noVolume, .noStorage, .volumeLimit, .spreadLabel, .noDevices,
       .claimElsewhere, .deviceSearch:
-      return "the node has \(blocker(failure))"
+      return "the node has \(describeBlocker(failure))"
     }
   }
 
@@ -62,7 +62,7 @@ struct FilterFailureDetails {
     guard !unmet.isEmpty else { return "the node does not match the pod's node affinity" }
     let requested = unmet.map { "\($0.name)=\($0.value)" }
     let found = unmet.map { label in
-      node.meta.labels[label.name] == nil ? "no label \(label.name)" : domain(label.name)
+      node.meta.labels[label.name] == nil ? "no label \(label.name)" : describeDomain(label.name)
     }
     return "the pod selects \(formatList(requested)); the node has \(formatList(found))"
   }
@@ -72,18 +72,18 @@ struct FilterFailureDetails {
       filters.topology.spreads.filter(\.term.isRequired).map { spread in
         let key = spread.term.topologyKey
         let count = node.meta.labels[key].flatMap { spread.byDomain[$0] } ?? 0
-        return "\(domain(key)) has \(pluralize(count, "matching pod")) "
+        return "\(describeDomain(key)) has \(pluralize(count, "matching pod")) "
           + "(fewest in any topology domain: \(spread.minimum), maxSkew: \(spread.term.maxSkew))"
       })
   }
 
-  private func podCounts(_ role: TopologyCounts.Role) -> String {
+  private func describePodCounts(_ role: TopologyCounts.RelationKind) -> String {
     formatList(
-      filters.topology.domainCounts.filter { $0.role == role && $0.count(at: node) > 0 }
-        .map { "\(domain($0.topologyKey)) has \(pluralize($0.count(at: node), "pod"))" }.sorted())
+      filters.topology.domainCounts.filter { $0.role == role && $0.podCount(at: node) > 0 }
+        .map { "\(describeDomain($0.topologyKey)) has \(pluralize($0.podCount(at: node), "pod"))" }.sorted())
   }
 
-  private func domain(_ key: String) -> String {
+  private func describeDomain(_ key: String) -> String {
     node.meta.labels[key].map { "\(key)=\($0)" } ?? "no \(key)"
   }
 }
@@ -116,7 +116,7 @@ extension FilterFailure {
 }
 
 extension NodeState {
-  func free(_ resource: String) -> Int64 {
+  func freeAmount(_ resource: String) -> Int64 {
     max(0, info.allocatable.amount(ofAny: resource) - requested.amount(ofAny: resource))
   }
 }

@@ -5,7 +5,7 @@ import ReconcilerKit
 /// Runs the scheduler's filters and scores for one pod on every node, without scheduling it.
 struct SchedulingDryRun {
   let pod: StoredObject
-  let signature: PodSignature
+  let signature: PodSchedulingSignature
   let snapshot: SchedulerSnapshot
   let filters: NodeFilters
   /// The nodes that the pod may use, sorted by name.
@@ -17,38 +17,38 @@ struct SchedulingDryRun {
 
   /// A pod that is already bound is evaluated as if it were not.
   init(_ pod: StoredObject, in view: ClusterView, by profile: SchedulerProfile) {
-    let signature = PodSignature(pod)
+    let signature = PodSchedulingSignature(pod)
     var snapshot = SchedulerSnapshot(view)
     snapshot.update(old: pod, new: nil, in: view)
     for other in view.pods(onNode: "") where other.key != pod.key && other.isActivePod {
       guard let nodeIndex = other.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }),
-        other.pod?.priority ?? 0 >= signature.priority, !other.isInGroup(of: pod)
+        other.pod?.priority ?? 0 >= signature.priority, !other.isInSamePodGroup(of: pod)
       else { continue }
       snapshot.add(AssignedPod(other, state: .nominated), at: nodeIndex)
     }
-    group = Self.assumeGroup(of: pod, in: &snapshot, view)
+    group = Self.assumeGroupMembers(of: pod, in: &snapshot, view)
     (self.pod, self.signature, self.snapshot, self.profile) = (pod, signature, snapshot, profile)
     filters = NodeFilters(
-      requirements: signature.requirements, volumes: Self.volumes(of: pod, in: view),
-      devices: try? DeviceAllocationTracker(view).filter(for: pod),
+      requirements: signature.requirements, volumes: Self.makeVolumeFilter(of: pod, in: view),
+      devices: try? DeviceAllocationTracker(view).makeDeviceFilter(for: pod),
       topology: TopologyCounts(of: signature, in: snapshot))
     let pinned = signature.requirements.pinnedNode.flatMap(snapshot.node)
     nodes = pinned.map { [$0] } ?? snapshot.nodes.sorted { $0.name < $1.name }
   }
 
   /// Assumes the other pods that must start with this one, as far as they fit.
-  private static func assumeGroup(
+  private static func assumeGroupMembers(
     of pod: StoredObject, in snapshot: inout SchedulerSnapshot, _ view: ClusterView
   ) -> (name: String, needed: Int64, held: Int64)? {
     guard let group = PodGroup(pod.meta), pod.pod?.node.isEmpty == true else { return nil }
     let needed = group.minimum - (snapshot.groups[group.name] ?? 0)
     var held: Int64 = 0
     for other in view.pods(onNode: "")
-    where held < needed - 1 && other.key != pod.key && other.isActivePod && other.isInGroup(of: pod)
+    where held < needed - 1 && other.key != pod.key && other.isActivePod && other.isInSamePodGroup(of: pod)
     {
-      let signature = PodSignature(other)
+      let signature = PodSchedulingSignature(other)
       let filters = NodeFilters(
-        requirements: signature.requirements, volumes: volumes(of: other, in: view),
+        requirements: signature.requirements, volumes: makeVolumeFilter(of: other, in: view),
         topology: TopologyCounts(of: signature, in: snapshot))
       guard let nodeIndex = snapshot.nodes.firstIndex(where: filters.isFeasible) else { continue }
       snapshot.add(AssignedPod(other), at: nodeIndex)
@@ -59,9 +59,9 @@ struct SchedulingDryRun {
 
   /// Returns the volume filter. Claims that block every node are explained before any node is
   /// evaluated.
-  private static func volumes(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
+  private static func makeVolumeFilter(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
     var tracker = VolumeBindingTracker(view)
-    return try? tracker.filter(for: pod)
+    return try? tracker.makeVolumeFilter(for: pod)
   }
 
   var fits: Bool { nodes.contains(where: filters.isFeasible) }
@@ -75,9 +75,9 @@ struct SchedulingDryRun {
   var blockerSummary: String {
     var names: [String: [String]] = [:]
     for node in nodes {
-      let failures = filters.failures(by: node)
+      let failures = filters.firstFilterFailures(by: node)
       names[
-        formatList(failures.map(FilterFailureDetails(filters: filters, node: node).blocker)),
+        formatList(failures.map(FilterFailureDetails(filters: filters, node: node).describeBlocker)),
         default: []
       ].append(node.name)
     }
@@ -92,7 +92,7 @@ struct SchedulingDryRun {
   var verdicts: [[String]] {
     let rows = nodes.flatMap { node in
       filters.allFailures(by: node).map {
-        [node.name, $0.filter, FilterFailureDetails(filters: filters, node: node).text(of: $0)]
+        [node.name, $0.filter, FilterFailureDetails(filters: filters, node: node).detailText(of: $0)]
       }
     }
     return [["NODE", "FILTER", "VERDICT"]] + rows
@@ -118,19 +118,19 @@ struct SchedulingDryRun {
       }
   }
 
-  enum PreemptionOutlook {
+  enum PreemptionPrediction {
     /// No pod has a lower priority.
     case none
     case possible(node: String)
-    case blocked(SchedulingVerdict.PreemptionFailure)
+    case blocked(UnschedulableVerdict.PreemptionFailure)
   }
 
-  func preemption(in view: ClusterView) -> PreemptionOutlook {
+  func predictPreemption(in view: ClusterView) -> PreemptionPrediction {
     guard profile.preempts, snapshot.hasPod(below: signature.priority) else { return .none }
     guard signature.mayPreempt else { return .blocked(.notEligible) }
     var budgets = DisruptionBudgetTracker(view)
     let preemption = Preemption(for: signature, filters)
-    switch preemption.choose(in: snapshot, from: 0, earlierVictims: [], budgets: &budgets) {
+    switch preemption.chooseNodeAndVictims(in: snapshot, from: 0, earlierVictims: [], budgets: &budgets) {
     case .success(let choice): return .possible(node: snapshot.nodes[choice.nodeIndex].name)
     case .failure(let failure): return .blocked(failure == .budget ? .budget : .notHelpful)
     }
@@ -138,7 +138,7 @@ struct SchedulingDryRun {
 }
 
 extension StoredObject {
-  fileprivate func isInGroup(of pod: StoredObject) -> Bool {
+  fileprivate func isInSamePodGroup(of pod: StoredObject) -> Bool {
     PodGroup(pod.meta).map { $0.name == PodGroup(meta)?.name } ?? false
   }
 }

@@ -47,8 +47,8 @@ struct SchedulingSuggestions {
       guard failures.count == 1, case .insufficient(let resource) = failures[0] else { continue }
       // The user can change only the containers' requests, not the overhead.
       let overhead = ResourceAmounts(CoreV1.Pod(dryRun.pod).spec.overhead).amount(ofAny: resource)
-      let free = node.free(resource) - overhead
-      let share = Score.share(
+      let free = node.freeAmount(resource) - overhead
+      let share = Score.proportionalScore(
         free, of: dryRun.signature.requirements.requests.amount(ofAny: resource))
       if free > 0, share > best?.share ?? -1 { best = (resource, free, share) }
     }
@@ -67,7 +67,7 @@ struct SchedulingSuggestions {
     let old = view.pods(of: owner).filter {
       $0.isActivePod && $0.meta.controller?.uid != set.meta.uid
     }
-    return removalsNeeded(of: inOrderOfDeletion(old, of: owner)).map {
+    return requiredRemovalCount(of: sortedByDeletionOrder(old, of: owner)).map {
       "if a larger maxUnavailable allowed \(owner.title) to stop \(pluralize($0, "old pod")) first"
     }
   }
@@ -79,7 +79,7 @@ struct SchedulingSuggestions {
       let pods = view.pods(of: workload).filter(\.isActivePod)
       guard !pods.contains(where: { $0.key == dryRun.pod.key }),
         let desired = AnyKind.Workload(workload).spec.replicas.map(Int.init),
-        let removed = removalsNeeded(of: inOrderOfDeletion(pods, of: workload)),
+        let removed = requiredRemovalCount(of: sortedByDeletionOrder(pods, of: workload)),
         pods.count - removed < desired
       else { continue }
       let reduction = desired - (pods.count - removed)
@@ -94,7 +94,7 @@ struct SchedulingSuggestions {
   private var deletion: String? {
     let bare = dryRun.nodes.lazy.flatMap(\.assignedPods).map(\.pod)
     return bare.first {
-      $0.meta.controller == nil && !$0.indexFields.node.isEmpty && removalsNeeded(of: [$0]) != nil
+      $0.meta.controller == nil && !$0.indexFields.node.isEmpty && requiredRemovalCount(of: [$0]) != nil
     }
     .map {
       $0.meta.isBeingDeleted
@@ -103,7 +103,7 @@ struct SchedulingSuggestions {
     }
   }
 
-  private func inOrderOfDeletion(_ pods: [StoredObject], of workload: StoredObject)
+  private func sortedByDeletionOrder(_ pods: [StoredObject], of workload: StoredObject)
     -> [StoredObject]
   {
     if workload.objectKey?.kind == .statefulSet {
@@ -111,12 +111,12 @@ struct SchedulingSuggestions {
       return ordinals.sorted { $0.ordinal > $1.ordinal }.map(\.pod)
     }
     let podsPerNode = Dictionary(pods.map { ($0.indexFields.node, 1) }, uniquingKeysWith: +)
-    return DeletionOrder(pods, related: podsPerNode, now: now).first(pods.count)
+    return PodDeletionOrder(pods, related: podsPerNode, now: now).firstPodsToDelete(pods.count)
   }
 
   /// Returns how many of these pods must be removed, in this order, or nil if removing all is not
   /// enough.
-  private func removalsNeeded(of pods: [StoredObject]) -> Int? {
+  private func requiredRemovalCount(of pods: [StoredObject]) -> Int? {
     var (filters, changed) = (dryRun.filters, [String: NodeState]())
     for (count, pod) in zip(1..., pods) {
       guard
@@ -125,7 +125,7 @@ struct SchedulingSuggestions {
         let assigned = node.remove(pod.key)
       else { continue }
       changed[node.name] = node
-      filters.topology.count(assigned.podClass, on: node, by: -1)
+      filters.topology.adjustCounts(assigned.podClass, on: node, by: -1)
       if filters.isFeasible(node) { return count }
     }
     return nil
@@ -137,7 +137,7 @@ struct SchedulingSuggestions {
     let desired = requiredLabels
     for node in nodes(failingOnly: { $0 == .affinity || $0 == .volumeAffinity }) {
       for (name, value) in desired where node.meta.labels[name] != value {
-        let fits = fits(on: node) { $0.metadata.labels[name] = value }
+        let fits = fitsAfterChange(on: node) { $0.metadata.labels[name] = value }
         if fits { return "if you add the label \(name)=\(value) to \(node.name)" }
       }
     }
@@ -160,8 +160,8 @@ struct SchedulingSuggestions {
   /// Suggests removing a taint. Node condition taints are skipped: they are restored immediately.
   private var taint: String? {
     for node in nodes(failingOnly: { if case .taint = $0 { true } else { false } }) {
-      guard case .taint(let key, _)? = dryRun.filters.failures(by: node).first,
-        !key.hasPrefix("node.kubernetes.io/"), fits(on: node, { Self.removeTaint(key, from: &$0) })
+      guard case .taint(let key, _)? = dryRun.filters.firstFilterFailures(by: node).first,
+        !key.hasPrefix("node.kubernetes.io/"), fitsAfterChange(on: node, { Self.removeTaint(key, from: &$0) })
       else { continue }
       return "if you tolerate the taint \(key) or remove it from \(node.name)"
     }
@@ -170,7 +170,7 @@ struct SchedulingSuggestions {
 
   private var uncordoning: String? {
     nodes { $0 == .unschedulable || $0 == .taint(key: Self.cordon, value: "") }.first { node in
-      fits(on: node) { node in
+      fitsAfterChange(on: node) { node in
         Self.removeTaint(Self.cordon, from: &node)
         node.spec.unschedulable = false
       }
@@ -189,7 +189,7 @@ struct SchedulingSuggestions {
 
   /// Tests a changed node. Labels and taints also affect topology spreading, so the counts are
   /// rebuilt.
-  private func fits(on node: NodeState, _ change: (inout CoreV1.Node) -> Void) -> Bool {
+  private func fitsAfterChange(on node: NodeState, _ change: (inout CoreV1.Node) -> Void) -> Bool {
     var fields = CoreV1.Node(node.object)
     change(&fields)
     let changed = StoredObject(

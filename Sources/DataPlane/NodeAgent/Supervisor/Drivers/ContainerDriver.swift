@@ -8,14 +8,14 @@ protocol ContainerDriver: AnyObject {
   typealias Completion = (Result<LaunchedProcess, HostFailure>) -> Void
 
   /// Creates the main process, paused before it executes its program.
-  func create(_ stdio: StandardIO, in pod: PodStateSnapshot, then: @escaping Completion)
+  func createMainProcess(_ stdio: StandardIO, in pod: PodStateSnapshot, then: @escaping Completion)
     throws(HostFailure)
   /// Lets the main process execute, unless an earlier pod supervisor already did. `hasExecuted` is
   /// true if the process has called exec. `onFailure` reports an error that occurs after this call.
   func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure)
-  func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno)
+  func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs an additional command in the container, in its own session.
   func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
   /// Whether the OOM killer has killed one of the container's processes.
@@ -23,7 +23,7 @@ protocol ContainerDriver: AnyObject {
   /// The resource usage of the container's processes, or nil if they have no cgroup.
   var resourceUsage: AttemptUsage? { get }
   /// Cancels a `create` or `unpause` in progress. Nothing more is created or reported for it.
-  func cancel() throws(Errno)
+  func cancelStart() throws(Errno)
 }
 
 /// The standard streams of a new process.
@@ -60,7 +60,7 @@ final class SharedDescriptor {
   }
 
   /// Creates a pipe that a container's user may reopen as `/dev/stdin` or `/dev/stdout`.
-  static func pipe() throws(Errno) -> (reader: SharedDescriptor, writer: SharedDescriptor) {
+  static func makePipe() throws(Errno) -> (reader: SharedDescriptor, writer: SharedDescriptor) {
     let pipe = try Pipe()
     try Files.setMode(pipe.reader.procPath, 0o666)
     return (SharedDescriptor(try pipe.reader.duplicate()), SharedDescriptor(pipe.takeWriter()))

@@ -12,10 +12,10 @@ struct ContainerProcessKiller {
   let groupFiles: [String]
 
   /// Kills the processes and waits for them to exit. Returns false if some remain after `timeout`.
-  func run(timeout: Duration) throws(Errno) -> Bool {
+  func killAndWait(timeout: Duration) throws(Errno) -> Bool {
     let deadline = Machine.now() + timeout
     while true {
-      let processes = try find()
+      let processes = try findProcesses()
       if processes.isEmpty { return true }
       guard Machine.now() < deadline else { return false }
       for target in processes { try target.signal(.kill, boot: boot) }
@@ -23,15 +23,15 @@ struct ContainerProcessKiller {
     }
   }
 
-  private func find() throws(Errno) -> [ProcessIdentity] {
+  private func findProcesses() throws(Errno) -> [ProcessIdentity] {
     let all = try ProcessStatus.all()
-    let (members, leader) = (groupMembers(), sessionLeader(among: all))
+    let (members, leader) = (cgroupMemberPIDs(), sessionLeaderPID(among: all))
     return all.filter { !$0.isZombie }
       .filter { members.contains($0.pid) || $0.pid == leader || $0.session == leader }
       .map { ProcessIdentity(pid: $0.pid, startTicks: $0.startTicks, boot: boot) }
   }
 
-  private func sessionLeader(among all: [ProcessStatus]) -> Int32? {
+  private func sessionLeaderPID(among all: [ProcessStatus]) -> Int32? {
     // After a reboot, the recorded PID belongs to another process.
     guard let process, process.boot == boot else { return nil }
     // A PID is reused only when no process has it as its session ID. So if a newer process has the
@@ -40,7 +40,7 @@ struct ContainerProcessKiller {
     return isReused ? nil : process.pid
   }
 
-  private func groupMembers() -> Set<Int32> {
+  private func cgroupMemberPIDs() -> Set<Int32> {
     var members: Set<Int32> = []
     for file in groupFiles {
       // The group may not exist yet, or may have been removed.

@@ -8,7 +8,7 @@ final class HostProcessDriver: ContainerDriver {
   private let groupName: String
   private let cgroups: HostProcessCgroups
   /// Set only while the main process is paused before exec.
-  private var gate: GatedProcess?
+  private var gate: PausedChildProcess?
   private let oomScore: Int
 
   private static let killTimeout = Duration.seconds(10)
@@ -21,18 +21,18 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   private static func findCgroups() throws(HostFailure) -> HostProcessCgroups {
-    try trying(to: "find the cgroup hierarchy") { () throws(Errno) in
+    try withHostFailure(to: "find the cgroup hierarchy") { () throws(Errno) in
       HostProcessCgroups(hierarchy: try CgroupHierarchy.discover())
     }
   }
 
-  func create(
+  func createMainProcess(
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
-    let launch = try trying(to: "start \(spec.arguments[0])") { () throws(Errno) in
-      _ = try cgroups.create(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
+    let launch = try withHostFailure(to: "start \(spec.arguments[0])") { () throws(Errno) in
+      _ = try cgroups.createCgroup(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
       return try self.launch(spec.arguments, stdio) { specification throws(Errno) in
-        let gated = try GatedProcess(specification)
+        let gated = try PausedChildProcess(specification)
         let pid = gated.pid
         try OOMScore.set(oomScore, of: pid)
         gate = consume gated
@@ -45,21 +45,21 @@ final class HostProcessDriver: ContainerDriver {
   func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure) {
-    try trying(to: "execute \(spec.arguments[0])") { () throws(Errno) in
+    try withHostFailure(to: "execute \(spec.arguments[0])") { () throws(Errno) in
       if let gate = gate.take() { _ = try gate.resume() }
     }
   }
 
-  func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno) {
+  func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno) {
     // The process group ID is valid only while its leader still has the PID.
-    guard try process.hasExecuted() else { return }
+    guard try process.hasCalledExec() else { return }
     try Process.signalGroup(process.pid, signal == .kill ? .kill : .terminate)
   }
 
   func run(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
   ) throws(HostFailure) {
-    let launch = try trying(to: "start \(command[0])") { () throws(Errno) in
+    let launch = try withHostFailure(to: "start \(command[0])") { () throws(Errno) in
       try self.launch(command, stdio) { specification throws(Errno) in
         var specification = specification
         // On a host without cgroups, a later supervisor could not find the process.
@@ -75,14 +75,14 @@ final class HostProcessDriver: ContainerDriver {
     by start: (ProcessSpecification) throws(Errno) -> Int32
   ) throws(Errno) -> LaunchedProcess {
     let environment = ContainerEnvironment(Machine.environment).merged(with: spec.environment)
-    guard let path = Process.find(command[0], path: environment.searchPath) else { throw .notFound }
+    guard let path = Process.findExecutable(command[0], path: environment.searchPath) else { throw .notFound }
     var specification = ProcessSpecification(path)
     specification.arguments = command
     specification.environment = environment.assignments
     specification.directory = spec.workingDirectory ?? "/"
     specification.newSession = true
     // A process that an earlier release started has no cgroup in `cpuacct`.
-    specification.cgroupFiles = cgroups.existing(groupName).processFiles.filter(Files.exists)
+    specification.cgroupFiles = cgroups.existingCgroup(groupName).processFiles.filter(Files.exists)
     switch stdio {
     case .descriptors(let streams):
       defer { withExtendedLifetime(streams) {} }
@@ -98,23 +98,23 @@ final class HostProcessDriver: ContainerDriver {
     }
   }
 
-  var wasOutOfMemory: Bool { cgroups.outOfMemoryKills(cgroups.existing(groupName)) > 0 }
+  var wasOutOfMemory: Bool { cgroups.oomKillCount(cgroups.existingCgroup(groupName)) > 0 }
 
-  var resourceUsage: AttemptUsage? { cgroups.existing(groupName).consumption }
+  var resourceUsage: AttemptUsage? { cgroups.existingCgroup(groupName).consumption }
 
-  func cancel() {
+  func cancelStart() {
     gate = nil
   }
 
   static func cleanUp(
-    in directory: AttemptDirectory, process: ProcessIdentity?, boot: String
+    in directory: ContainerAttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
     let cgroups = try findCgroups()
-    let group = cgroups.existing(directory.pod.cgroupName(container: directory.container))
-    try trying(to: "stop the processes of container \(directory.container)") { () throws(Errno) in
+    let group = cgroups.existingCgroup(directory.pod.cgroupName(container: directory.container))
+    try withHostFailure(to: "stop the processes of container \(directory.container)") { () throws(Errno) in
       let killer = ContainerProcessKiller(
         process: process, boot: boot, groupFiles: group.processFiles)
-      guard try killer.run(timeout: killTimeout) else { throw .timedOut }
+      guard try killer.killAndWait(timeout: killTimeout) else { throw .timedOut }
       try cgroups.remove(group)
     }
   }

@@ -6,7 +6,7 @@ import NodeAgentCore
 
 /// One asynchronous run of an OCI runtime that has runc's command line. After `create` and
 /// `exec --detach`, the pod supervisor becomes the parent of the new process.
-final class RuncCall {
+final class RuncInvocation {
   private let program: String
   private let context: SupervisorContext
   /// The directory for runc's input and output files.
@@ -25,12 +25,12 @@ final class RuncCall {
   /// Pass `attempt` for its single `create` call, whose files are stored and removed with the
   /// attempt's directory. Any other call gets a temporary directory.
   init(
-    _ program: String, _ context: SupervisorContext, of attempt: AttemptDirectory? = nil
+    _ program: String, _ context: SupervisorContext, of attempt: ContainerAttemptDirectory? = nil
   ) throws(Errno) {
     self.program = program
     self.context = context
     isTemporary = attempt == nil
-    path = attempt?.path ?? "\(context.directory.callsPath)/\(Hex.digits(Machine.randomWord()))"
+    path = attempt?.path ?? "\(context.directory.callsPath)/\(Hex.zeroPadded(Machine.randomUInt64()))"
     if isTemporary { try Files.makeDirectories(path) }
     directory = try Files.open(path, [.read, .directory])
   }
@@ -45,7 +45,7 @@ final class RuncCall {
   }
 
   /// Writes the process description for `runc exec`, and returns its path.
-  func file(of process: JSONValue) throws(Errno) -> String {
+  func writeProcessFile(of process: JSONValue) throws(Errno) -> String {
     try Files.open(path + "/process.json", [.write, .create]).write(Bytes(process.text()))
     return path + "/process.json"
   }
@@ -66,7 +66,7 @@ final class RuncCall {
       arguments += ["--console-socket", shortPath]
     }
     try run(arguments + [id], root: root, descriptors: descriptors) { [self] failure in
-      completion(failure.map { .failure($0) } ?? launch(by: command[0], id: id))
+      completion(failure.map { .failure($0) } ?? readLaunchedProcess(by: command[0], id: id))
     }
     withExtendedLifetime(stdio) {}
   }
@@ -77,7 +77,7 @@ final class RuncCall {
     then completion: @escaping (HostFailure?) -> Void
   ) throws(Errno) {
     var specification = ProcessSpecification(program, ["--root", root])
-    specification.path = try context.runc.path(of: program)
+    specification.path = try context.runc.executablePath(of: program)
     specification.arguments += ["--log", path + "/log", "--log-format", "json"] + command
     specification.descriptors = descriptors
     specification.environment = Self.environment
@@ -93,7 +93,7 @@ final class RuncCall {
       running = nil
       context.loop.cancel(timer)
       if exit == .exited(code: 0) { return completion(nil) }
-      let cause = lastError() ?? "\(program) exited with code \(exit.shellCode)"
+      let cause = readLastLoggedError() ?? "\(program) exited with code \(exit.shellCode)"
       completion(HostFailure("OCI runtime \(command[0]) failed: \(cause)"))
     }
   }
@@ -107,13 +107,13 @@ final class RuncCall {
     _ = try runc.wait()
   }
 
-  private func launch(by subcommand: String, id: String) -> Result<LaunchedProcess, HostFailure> {
+  private func readLaunchedProcess(by subcommand: String, id: String) -> Result<LaunchedProcess, HostFailure> {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
       var launch = LaunchedProcess(pid: pid, runtimeID: id)
       // runc sent the terminal before it exited, so it is already queued in the socket.
       if let console = console.take() {
-        guard let peer = try console.acceptLocal() else { throw .wouldBlock }
+        guard let peer = try console.acceptUnixConnection() else { throw .wouldBlock }
         launch.terminal = SharedDescriptor(try peer.receiveDescriptor())
       }
       return .success(launch)
@@ -124,7 +124,7 @@ final class RuncCall {
     }
   }
 
-  private func lastError() -> String? {
+  private func readLastLoggedError() -> String? {
     do {
       for line in try Files.read(path + "/log").text.split(byte: "\n").reversed() {
         let entry = try JSONValue(parsing: Bytes(String(line)))

@@ -11,14 +11,14 @@ final class RuncDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let oci: OCIContainer
   private let context: SupervisorContext
-  private let directory: AttemptDirectory
+  private let directory: ContainerAttemptDirectory
   private let bundle: ContainerBundle
   private let cgroups: ContainerCgroups
   private var id = ""
   /// False if the container was taken over from an earlier pod supervisor.
   private var isCreatedHere = false
   /// The `create` or `start` command that is running.
-  private weak var pending: RuncCall?
+  private weak var pending: RuncInvocation?
   private weak var gate: ReadSource?
 
   init(_ spec: ContainerSpec, _ oci: OCIContainer, _ context: SupervisorContext) throws(HostFailure)
@@ -26,14 +26,14 @@ final class RuncDriver: ContainerDriver {
     self.spec = spec
     self.oci = oci
     self.context = context
-    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    directory = ContainerAttemptDirectory(pod: context.directory, container: spec.name)
     bundle = ContainerBundle(context.directory, container: spec.name)
     cgroups = try ContainerCgroups(context.directory)
   }
 
   // MARK: - Main process
 
-  func create(
+  func createMainProcess(
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
     guard var sandbox = pod.desiredState.sandbox else {
@@ -45,33 +45,33 @@ final class RuncDriver: ContainerDriver {
     }
     // runc creates mount points with the inherited umask, and every user must be able to traverse
     // them.
-    CreationMask.set(0o022)
+    FileCreationMask.set(0o022)
     // Tools that read a pod's status expect 64 hexadecimal digits.
-    id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
+    id = (0..<4).map { _ in Hex.zeroPadded(Machine.randomUInt64()) }.joined()
     isCreatedHere = true
-    let messageMounts = try trying(to: "prepare \(directory.path)") { () throws(Errno) in
+    let messageMounts = try withHostFailure(to: "prepare \(directory.path)") { () throws(Errno) in
       try Files.makeDirectories(directory.runcRoot)
-      try directory.writeRuntime(id: id, program: oci.runtime)
+      try directory.writeRuntimeInfo(id: id, program: oci.runtime)
       return try TerminationMessage(oci, in: directory).makeMounts()
     }
-    try cgroups.ensure(pod.desiredState.resources)
+    try cgroups.ensurePodCgroup(pod.desiredState.resources)
     try cgroups.limitPIDs(to: pod.desiredState.pidsMax)
     try cgroups.limitHugePages(of: spec.name, to: oci.hugePages)
-    var processOwner = try namespaceOwner(in: sandbox, pod.observedState)
+    var processOwner = try pidNamespaceOwner(in: sandbox, pod.observedState)
     for (kind, name) in oci.options.joined {
       let owner = try NodeDirectory(containing: context.directory).sharedContainer(
         named: name, boot: context.boot)
-      try sandbox.join(kind, of: owner.sandbox)
+      try sandbox.joinNamespace(kind, of: owner.sandbox)
       if kind == .pid { processOwner = owner.pid }
     }
     let volumes = VolumeDirectories(context.directory)
     try bundle.create(
       spec, in: sandbox, qosClass: pod.desiredState.oomQoSClass,
-      mounts: volumes.bind(oci.mounts, container: spec.name, users: sandbox.users) + messageMounts,
+      mounts: volumes.prepareBindMounts(oci.mounts, container: spec.name, users: sandbox.users) + messageMounts,
       processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
-    let program = try program()
-    try trying(to: "run \(program)") { () throws(Errno) in
-      let call = try RuncCall(program, context, of: directory)
+    let program = try runtimeProgramPath()
+    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+      let call = try RuncInvocation(program, context, of: directory)
       try call.start(["create", "--bundle", bundle.path], id: id, root: directory.runcRoot, stdio) {
         [self] outcome in
         // Other runtimes may load the filter only after `start`.
@@ -85,22 +85,22 @@ final class RuncDriver: ContainerDriver {
   }
 
   /// The path of the runtime that created the container.
-  private func program() throws(HostFailure) -> String {
-    try OCIRuntime.path(of: directory.runtime?.program ?? RuntimeHandlers.runc)
+  private func runtimeProgramPath() throws(HostFailure) -> String {
+    try OCIRuntime.findExecutablePath(of: directory.runtime?.program ?? RuntimeHandlers.runc)
   }
 
   /// The process whose PID namespace the container joins, if it joins one.
-  private func namespaceOwner(
+  private func pidNamespaceOwner(
     in sandbox: Sandbox, _ observedState: ObservedPodState
   ) throws(HostFailure) -> Int32? {
     switch sandbox.processes {
     case .host: return nil
     case .shared:
-      var pause = PauseSpecification()
+      var pause = PauseProcessSpecification()
       (pause.network, pause.ipc, pause.uts) = (sandbox.network, sandbox.ipc, sandbox.uts)
       pause.users = sandbox.users?.path
-      return try trying(to: "create the pod's PID namespace") { () throws(Errno) in
-        try context.directory.pause.ensure(pause, boot: context.boot)
+      return try withHostFailure(to: "create the pod's PID namespace") { () throws(Errno) in
+        try context.directory.pause.ensureRunning(pause, boot: context.boot)
       }
     case .separate:
       if oci.target.isEmpty { return nil }
@@ -123,11 +123,11 @@ final class RuncDriver: ContainerDriver {
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure) {
     id = runtimeID
-    if isWaitingInRunc { return try readFIFO() }
+    if isWaitingInRunc { return try startByReadingExecFIFO() }
     guard isCreatedHere || !hasExecuted else { return }
-    let program = try program()
-    try trying(to: "run \(program)") { () throws(Errno) in
-      let call = try RuncCall(program, context)
+    let program = try runtimeProgramPath()
+    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+      let call = try RuncInvocation(program, context)
       try call.run(["start", id], root: directory.runcRoot) { failure in
         if let failure { onFailure(failure) }
       }
@@ -137,9 +137,9 @@ final class RuncDriver: ContainerDriver {
 
   /// Does what `runc start` does: a created container waits until it can write one byte into a
   /// FIFO, and runc considers it running once that FIFO is removed.
-  private func readFIFO() throws(HostFailure) {
+  private func startByReadingExecFIFO() throws(HostFailure) {
     let fifo = fifo
-    gate = try trying(to: "start the container") { () throws(Errno) in
+    gate = try withHostFailure(to: "start the container") { () throws(Errno) in
       try ReadSource(Files.open(fifo, [.read, .nonblocking]), loop: context.loop) { [self] _ in
         gate?.cancel()
         context.tryOrLog("remove \(fifo)") { try Files.remove(fifo) }
@@ -147,7 +147,7 @@ final class RuncDriver: ContainerDriver {
     }
   }
 
-  func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno) {
+  func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno) {
     let stop = Signal(stopSignal: oci.stopSignal) ?? .terminate
     try process.signal(signal == .kill ? .kill : stop, boot: context.boot)
   }
@@ -157,33 +157,33 @@ final class RuncDriver: ContainerDriver {
   func run(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
   ) throws(HostFailure) {
-    var process = try bundle.process(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
+    var process = try bundle.execProcessJSON(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
     if case .terminal(let columns, let rows) = stdio {
       process["consoleSize"] = [
         "width": .number(JSONNumber(Int64(columns))), "height": .number(JSONNumber(Int64(rows))),
       ]
     }
-    let program = try program()
-    try trying(to: "run \(program)") { () throws(Errno) in
-      let call = try RuncCall(program, context)
-      let arguments = ["exec", "--detach", "--process", try call.file(of: .object(process))]
+    let program = try runtimeProgramPath()
+    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+      let call = try RuncInvocation(program, context)
+      let arguments = ["exec", "--detach", "--process", try call.writeProcessFile(of: .object(process))]
       try call.start(arguments, id: id, root: directory.runcRoot, stdio, then: completion)
     }
   }
 
   // MARK: - Exit and cleanup
 
-  var wasOutOfMemory: Bool { cgroups.wasOutOfMemory(container: spec.name) }
+  var wasOutOfMemory: Bool { cgroups.wasOOMKilled(container: spec.name) }
 
-  var resourceUsage: AttemptUsage? { cgroups.group(container: spec.name).consumption }
+  var resourceUsage: AttemptUsage? { cgroups.cgroup(container: spec.name).consumption }
 
-  func cancel() throws(Errno) {
+  func cancelStart() throws(Errno) {
     gate?.cancel()
     try pending?.cancel()
   }
 
   /// `runc delete` is not enough, because it leaks the cgroups of a `create` that was killed.
-  static func cleanUp(in directory: AttemptDirectory) throws(HostFailure) {
+  static func cleanUp(in directory: ContainerAttemptDirectory) throws(HostFailure) {
     try ContainerCgroups(directory.pod).remove(container: directory.container)
     try ContainerBundle(directory.pod, container: directory.container).remove()
   }

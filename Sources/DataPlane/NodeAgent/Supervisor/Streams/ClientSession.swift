@@ -46,13 +46,13 @@ final class ClientSession: TCPConnectionDelegate {
     return nil
   }
 
-  func targetIsReady() {
+  func startStreaming() {
     guard stage == .waiting else { return }
     stage = .streaming
     resumeInput()
     for frame in pendingFrames { handle(frame) }
     pendingFrames = []
-    if connection == nil { detach() }
+    if connection == nil { detachFromTarget() }
   }
 
   func resumeInput() {
@@ -72,11 +72,11 @@ final class ClientSession: TCPConnectionDelegate {
   func finish(_ last: SupervisorFrame) {
     guard stage != .finished else { return }
     connection?.write(last.encoded)
-    detach()
+    detachFromTarget()
     resumeInput()
   }
 
-  private func detach() {
+  private func detachFromTarget() {
     stage = .finished
     let last = target.take()
     last?.sessionEnded(self)
@@ -88,7 +88,7 @@ final class ClientSession: TCPConnectionDelegate {
     guard stage != .finished else { return }
     let wasOpening = stage == .opening
     do throws(SupervisorFrameReader.Failure) {
-      for frame in try reader.read(bytes) { handle(frame) }
+      for frame in try reader.readFrames(bytes) { handle(frame) }
     } catch {
       return finish(
         .failed("the pod supervisor received an invalid exec or attach message: \(error)"))
@@ -134,7 +134,7 @@ final class ClientSession: TCPConnectionDelegate {
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
     // A command that is still starting must get the frames that have arrived.
-    if stage != .waiting { detach() }
+    if stage != .waiting { detachFromTarget() }
     port.sessionClosed()
   }
 }

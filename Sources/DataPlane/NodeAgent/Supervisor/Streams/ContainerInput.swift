@@ -28,7 +28,7 @@ final class ContainerInput: EventSource {
   }
 
   /// Sends EOF after the buffered input. It has no effect on a terminal.
-  func end() {
+  func sendEOF() {
     isEnding = !isTerminal
     flush()
   }
@@ -45,7 +45,7 @@ final class ContainerInput: EventSource {
     flush()
   }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     // A terminal that no process has open stays full, and would be reported as ready forever.
     if readiness.contains(.hungUp) { pending = Bytes() }
     flush()

@@ -20,9 +20,9 @@ final class ContainerLogWriter {
     let entry = pod.logPath(container: container, attempt: attempt)
     var path = entry
     do throws(Errno) {
-      try logs.createShared(container: container, attempt: attempt)
-      path = PodLogFiles.resolve(entry)
-      _ = try logs.open(path)
+      try logs.createSharedLogFile(container: container, attempt: attempt)
+      path = PodLogFiles.resolveLogPath(entry)
+      _ = try logs.openLogFile(path)
     } catch {
       guard logs.settings.location != nil else { throw error }
       logger.warn(
@@ -31,7 +31,7 @@ final class ContainerLogWriter {
       if path != entry { try Files.remove(entry) }
       path = entry
     }
-    file = try logs.open(path)
+    file = try logs.openLogFile(path)
     self.pod = pod
     self.container = container
     self.path = path
@@ -39,9 +39,9 @@ final class ContainerLogWriter {
   }
 
   /// Links to the log from `/var/log/containers`.
-  func link(containerID: String) throws(Errno) {
+  func createContainerLogLink(containerID: String) throws(Errno) {
     self.containerID = containerID
-    try PodLogFiles(pod).link(path, container: container, id: containerID)
+    try PodLogFiles(pod).createContainerLogLink(path, container: container, id: containerID)
   }
 
   /// Writes the complete lines of a stream. At the end of the stream, also writes a partial line.
@@ -60,7 +60,7 @@ final class ContainerLogWriter {
     }
     if lines.isEmpty { return }
     // If the rotation fails, the lines are written to the old file.
-    let replacement = Result { () throws(Errno) in try replaceIfNeeded(at: time) }
+    let replacement = Result { () throws(Errno) in try rotateIfNeeded(at: time) }
     try append(lines.take())
     try replacement.get()
   }
@@ -77,11 +77,11 @@ final class ContainerLogWriter {
   }
 
   /// Rotates a full file, and recreates a file that another program has deleted.
-  private func replaceIfNeeded(at time: WallTime) throws(Errno) {
+  private func rotateIfNeeded(at time: WallTime) throws(Errno) {
     let status = try file.status()
     if status.linkCount == 0 {
-      file = try PodLogFiles(pod).open(path)
-      if let containerID { try link(containerID: containerID) }
+      file = try PodLogFiles(pod).openLogFile(path)
+      if let containerID { try createContainerLogLink(containerID: containerID) }
       return
     }
     let now = Machine.now()
@@ -92,11 +92,11 @@ final class ContainerLogWriter {
     rotation = logs.settings.rotation
     let rotated = try PodLogFiles.rotatedFiles(of: path)
     for old in rotated.dropLast(rotation.filesMax - 2) { try Mounts.removeTree(old) }
-    let suffix = LogRotation.suffix(at: time, after: rotated.last?.removingPrefix(path + "."))
+    let suffix = LogRotation.nextRotationSuffix(at: time, after: rotated.last?.removingPrefix(path + "."))
     // The file is missing if the previous rotation failed after the rename.
     try ignoringErrno(.notFound) { () throws(Errno) in
       try Files.rename(path, to: "\(path).\(suffix)")
     }
-    file = try logs.open(path)
+    file = try logs.openLogFile(path)
   }
 }

@@ -43,14 +43,14 @@ final class ContainerOutput: EventSource {
     state = .reading
   }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     let count = readOnce()
     guard handler == nil else { return }
     discardedBytes += count
     guard discardedBytes >= Self.discardBurst.bytes else { return }
     discardedBytes = 0
     pause()
-    loop.schedule(after: Self.discardBurst.pause) { [self] in discard() }
+    loop.schedule(after: Self.discardBurst.pause) { [self] in discardFurtherOutput() }
   }
 
   /// Delivers the buffered output and closes the stream.
@@ -60,14 +60,14 @@ final class ContainerOutput: EventSource {
   }
 
   /// Delivers the buffered output and discards the rest.
-  func detach() {
+  func drainAndDiscardRest() {
     readBuffered()
-    discard()
+    discardFurtherOutput()
   }
 
   /// Reads and drops output until the last writer has closed, so that none gets SIGPIPE. The loop
   /// keeps this object alive until then.
-  func discard() {
+  func discardFurtherOutput() {
     handler = nil
     do { try resume() } catch { close() }
   }

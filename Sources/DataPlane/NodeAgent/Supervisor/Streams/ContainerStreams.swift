@@ -15,7 +15,7 @@ final class ContainerStreams: StreamTarget {
   private let console: ContainerConsole
   /// Whether the container runs for one client, which must get all of its output.
   private let isForClient: Bool
-  private let directory: AttemptDirectory
+  private let directory: ContainerAttemptDirectory
   private let context: SupervisorContext
   let log: ContainerLogWriter
   private var isLogFailing = false
@@ -29,7 +29,7 @@ final class ContainerStreams: StreamTarget {
     self.context = context
     isForClient = spec.awaitsAttach
     console = spec.oci?.console ?? ContainerConsole()
-    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    directory = ContainerAttemptDirectory(pod: context.directory, container: spec.name)
     log = try ContainerLogWriter(
       container: spec.name, attempt: attempt, in: context.directory, logger: context.logger)
   }
@@ -41,57 +41,57 @@ final class ContainerStreams: StreamTarget {
     if console.isTerminal { return .terminal(columns: 0, rows: 0) }
     var ends: [SharedDescriptor?] = [nil]
     if console.hasInput {
-      let pipe = try SharedDescriptor.pipe()
-      try holdOpen(pipe.writer)
+      let pipe = try SharedDescriptor.makePipe()
+      try holdStdinOpen(pipe.writer)
       ends[0] = pipe.reader
     }
     for stream in CRILogEncoder.Stream.allCases {
-      try Files.makeNode(directory.fifo(stream), .fifo)
+      try Files.makeNode(directory.fifoPath(stream), .fifo)
       // Any user in the container may open /dev/stdout. The directory's mode keeps the host's users
       // out.
-      try Files.setMode(directory.fifo(stream), 0o666)
-      ends.append(SharedDescriptor(try Files.open(directory.fifo(stream), [.read, .write])))
+      try Files.setMode(directory.fifoPath(stream), 0o666)
+      ends.append(SharedDescriptor(try Files.open(directory.fifoPath(stream), [.read, .write])))
     }
     return .descriptors(ends)
   }
 
   /// Starts reading. Until the process is created, its streams contain only runc's own errors.
   func connect(to launch: LaunchedProcess) throws(Errno) {
-    if let terminal = launch.terminal { try holdOpen(terminal) } else { try readFifos() }
+    if let terminal = launch.terminal { try holdStdinOpen(terminal) } else { try startReadingFIFOs() }
   }
 
   /// Reconnects to the streams after the previous supervisor was lost.
   func reconnect() throws(Errno) {
-    if !console.isTerminal { try readFifos() }
+    if !console.isTerminal { try startReadingFIFOs() }
     context.tryOrLog("reconnect to the stdin of container \(directory.container)") {
       if let descriptor = try directory.stdinHolder.heldDescriptor(boot: context.boot) {
-        try use(descriptor)
+        try useAsStdin(descriptor)
       }
     }
   }
 
-  private func holdOpen(_ end: SharedDescriptor) throws(Errno) {
-    var holder = PauseSpecification()
+  private func holdStdinOpen(_ end: SharedDescriptor) throws(Errno) {
+    var holder = PauseProcessSpecification()
     holder.inheritedDescriptor = end.file.rawValue
-    try directory.stdinHolder.ensure(holder, boot: context.boot)
-    try use(end)
+    try directory.stdinHolder.ensureRunning(holder, boot: context.boot)
+    try useAsStdin(end)
   }
 
-  private func use(_ end: SharedDescriptor) throws(Errno) {
+  private func useAsStdin(_ end: SharedDescriptor) throws(Errno) {
     input = try ContainerInput(end, loop: context.loop)
     input?.onWritable = { [weak self] in
       for session in self?.sessions ?? [] { session.resumeInput() }
     }
-    if console.isTerminal { try read(end.file.duplicate(), as: .output) }
+    if console.isTerminal { try startReading(end.file.duplicate(), as: .output) }
   }
 
-  private func readFifos() throws(Errno) {
+  private func startReadingFIFOs() throws(Errno) {
     for stream in CRILogEncoder.Stream.allCases {
-      try read(Files.open(directory.fifo(stream), [.read, .nonblocking]), as: stream)
+      try startReading(Files.open(directory.fifoPath(stream), [.read, .nonblocking]), as: stream)
     }
   }
 
-  private func read(
+  private func startReading(
     _ reader: consuming FileDescriptor, as stream: CRILogEncoder.Stream
   ) throws(Errno) {
     outputs.append(
@@ -164,6 +164,6 @@ final class ContainerStreams: StreamTarget {
     context.tryOrLog("close the container's stdin") {
       try directory.stdinHolder.terminate(boot: context.boot)
     }
-    input?.end()
+    input?.sendEOF()
   }
 }

@@ -26,9 +26,9 @@ final class ExecProcess: StreamTarget {
     // pipe.
     let requested =
       request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
-    let pipes = try trying(to: "create the command's standard streams") { () throws(Errno) in
+    let pipes = try withHostFailure(to: "create the command's standard streams") { () throws(Errno) in
       try requested.map { isRequested throws(Errno) in
-        isRequested ? try SharedDescriptor.pipe() : nil
+        isRequested ? try SharedDescriptor.makePipe() : nil
       }
     }
     let childEnds = pipes.enumerated().map { $0 == 0 ? $1?.reader : $1?.writer }
@@ -39,7 +39,7 @@ final class ExecProcess: StreamTarget {
       switch outcome {
       case .success(let launch):
         processStarted(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? supervisorEnds)
-        if ContainerControl.Exec(request.command).isDetached { session?.finish(.exited(code: 0)) }
+        if ContainerControl.ExecOptions(request.command).isDetached { session?.finish(.exited(code: 0)) }
       case .failure(let failure): session?.finish(.failed(failure.message))
       }
     }
@@ -62,10 +62,10 @@ final class ExecProcess: StreamTarget {
     context.children.watch(pid) { [self] exit in
       self.pid = nil
       // Its background processes may keep its streams open forever.
-      for output in outputs { output.detach() }
+      for output in outputs { output.drainAndDiscardRest() }
       session?.finish(.exited(code: exit.shellCode))
     }
-    if let session { session.targetIsReady() } else { hangUp() }
+    if let session { session.startStreaming() } else { hangUp() }
   }
 
   func kill() {
@@ -74,7 +74,7 @@ final class ExecProcess: StreamTarget {
   }
 
   func inputEnded(of session: ClientSession) {
-    input?.end()
+    input?.sendEOF()
   }
 
   func congestionChanged(of session: ClientSession) {
@@ -99,8 +99,8 @@ final class ExecProcess: StreamTarget {
       input?.close()
       for output in outputs { output.close() }
     } else {
-      input?.end()
-      for output in outputs { output.discard() }
+      input?.sendEOF()
+      for output in outputs { output.discardFurtherOutput() }
     }
     outputs = []
   }

@@ -31,17 +31,17 @@ final class SupervisorStreamListener: EventSource {
     try context.loop.register(socket.rawValue, .readable, self)
   }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     defer { onNotify() }
     do throws(Errno) {
-      guard let accepted = try socket.acceptLocal() else { return }
+      guard let accepted = try socket.acceptUnixConnection() else { return }
       _ = try ClientSession(accepted, port: self)
       sessionCount += 1
     } catch {
       // Without a pause, the loop would spin on a connection that it cannot accept.
-      context.loop.update(socket.rawValue, [])
+      context.loop.updateInterest(socket.rawValue, [])
       _ = context.loop.schedule(after: Self.acceptBackoff) { [self] in
-        context.loop.update(socket.rawValue, .readable)
+        context.loop.updateInterest(socket.rawValue, .readable)
       }
     }
   }

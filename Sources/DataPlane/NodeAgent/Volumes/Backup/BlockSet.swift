@@ -15,13 +15,13 @@ struct BlockSet {
     self.init(sizeBytes: sizeBytes)
     var start: UInt64 = 0
     for extent in free.sorted(by: { $0.lowerBound < $1.lowerBound }) + [UInt64.max..<UInt64.max] {
-      if start < extent.lowerBound { insert(start..<extent.lowerBound) }
+      if start < extent.lowerBound { insertBlocks(start..<extent.lowerBound) }
       start = max(start, extent.upperBound)
     }
   }
 
   /// Adds each block that has one of these bytes.
-  mutating func insert(_ bytes: Range<UInt64>) {
+  mutating func insertBlocks(_ bytes: Range<UInt64>) {
     let bytes = bytes.clamped(to: 0..<sizeBytes)
     guard !bytes.isEmpty else { return }
     for block in bytes.lowerBound / Self.blockBytes...(bytes.upperBound - 1) / Self.blockBytes {

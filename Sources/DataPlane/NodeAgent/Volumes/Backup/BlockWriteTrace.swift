@@ -2,7 +2,7 @@ import Base
 import Linux
 
 /// A mount point of tracefs, and the trace instances that were created through it.
-struct TraceDirectory {
+struct TracefsDirectory {
   let path: String
 
   /// Instances are global, and a host can have several nodes.
@@ -42,11 +42,11 @@ final class BlockWriteTrace: Sendable {
   }
 
   /// Starts to record. `device` is a name such as `loop0`.
-  init(device: String, sizeBytes: UInt64, in directory: TraceDirectory) throws(Errno) {
+  init(device: String, sizeBytes: UInt64, in directory: TracefsDirectory) throws(Errno) {
     let block = "/sys/block/" + device
-    let numbers = Files.kernelText(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
+    let numbers = Files.readKernelFile(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
     // Without the statistics, nothing would show that events are missing.
-    guard numbers.count == 2, Files.kernelText(block + "/queue/iostats").hasPrefix("1") else {
+    guard numbers.count == 2, Files.readKernelFile(block + "/queue/iostats").hasPrefix("1") else {
       throw .notFound
     }
     let (instance, event) = (try directory.makeInstance(device), "events/block/block_rq_complete")
@@ -75,7 +75,7 @@ final class BlockWriteTrace: Sendable {
   func drainWrittenBlocks() throws(Errno) -> BlockSet? {
     let written = try Self.writtenSectors(in: statisticsFile)
     readEvents()
-    return state.with { state in
+    return state.withLock { state in
       defer {
         state = State(blocks: .init(sizeBytes: sizeBytes), sectors: max(state.sectors, written))
       }
@@ -84,13 +84,13 @@ final class BlockWriteTrace: Sendable {
   }
 
   private func readEvents() {
-    state.with { state in
+    state.withLock { state in
       do throws(Errno) {
         // Each read returns whole lines.
-        while case let lines = try nextLines(), !lines.isEmpty {
-          for bytes in lines.map(Self.bytes(ofEvent:)) {
+        while case let lines = try readNextLines(), !lines.isEmpty {
+          for bytes in lines.map(Self.parseByteRange(ofEvent:)) {
             state.sectors += UInt64(bytes?.count ?? 0) / 512
-            if let bytes { state.blocks?.insert(bytes) } else { state.blocks = nil }
+            if let bytes { state.blocks?.insertBlocks(bytes) } else { state.blocks = nil }
           }
         }
       } catch {
@@ -100,7 +100,7 @@ final class BlockWriteTrace: Sendable {
   }
 
   /// Parses `block_rq_complete: 7,0 WS () 2048 + 8 [0]`. Returns nil for a report of lost events.
-  static func bytes(ofEvent line: Substring) -> Range<UInt64>? {
+  static func parseByteRange(ofEvent line: Substring) -> Range<UInt64>? {
     let fields = line.utf8.split(separator: UInt8(ascii: " ")).map(Substring.init)
     guard let plus = fields.firstIndex(of: "+"), plus > 0, plus + 1 < fields.count,
       let sector = UInt64(fields[plus - 1]), let count = UInt32(fields[plus + 1])
@@ -110,7 +110,7 @@ final class BlockWriteTrace: Sendable {
     return sector < 1 << 52 ? sector * 512..<(sector + UInt64(count)) * 512 : nil
   }
 
-  private func nextLines() throws(Errno) -> [Substring] {
+  private func readNextLines() throws(Errno) -> [Substring] {
     do {
       return try pipe.read(128 << 10).text.split(byte: "\n")
     } catch {

@@ -28,10 +28,10 @@ struct DirectoryCopy: VolumeCopy {
     // A file that changed within the resolution of the clock can change again without a new time.
     // find can fail in a tree that is changing.
     let tests = ["-not", "-newerct", "2 seconds ago"]
-    guard let files = try? largeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
+    guard let files = try? findLargeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
     else { return }
     // A write to a mapped page sets the file's time only if the page is clean.
-    try trying(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
+    try withHostFailure(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
     for file in files where !Files.exists("\(work)/\(file.version)") {
       // A file that was removed or cannot be read is left to the last step.
       try? copyInAdvance(file)
@@ -39,14 +39,14 @@ struct DirectoryCopy: VolumeCopy {
   }
 
   func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
-    for file in try largeFiles(timeout: deadline - Machine.now())
+    for file in try findLargeFiles(timeout: deadline - Machine.now())
     where Files.exists("\(work)/\(file.version)") {
-      try trying(to: "create \(target)") { () throws(Errno) in
+      try withHostFailure(to: "create \(target)") { () throws(Errno) in
         try Files.makeDirectories(Files.directory(of: "\(target)/\(file.path)"))
         try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
       }
     }
-    try trying(to: "remove \(work)") { () throws(Errno) in try Files.removeTree(work) }
+    try withHostFailure(to: "remove \(work)") { () throws(Errno) in try Files.removeTree(work) }
     try VolumeProgram("cp").run(
       Self.flags + ["--update", "--one-file-system", "--no-target-directory", source, target],
       timeout: deadline - Machine.now())
@@ -56,7 +56,7 @@ struct DirectoryCopy: VolumeCopy {
 
   /// A running pod can replace any part of the path by a link, so cp gets the opened file.
   private func copyInAdvance(_ file: LargeFile) throws {
-    let opened = try Files.locate(file.path, in: Files.open(source, [.read, .directory]), .beneath)
+    let opened = try Files.resolvePath(file.path, in: Files.open(source, [.read, .directory]), .beneath)
     defer { extendLifetime(opened) }
     let status = try opened.status()
     guard status.kind == .file, file.version.hasPrefix(bytes: "\(status.inode)_") else { return }
@@ -69,14 +69,14 @@ struct DirectoryCopy: VolumeCopy {
   }
 
   /// Omits files with several names, and names that are not UTF-8.
-  private func largeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
+  private func findLargeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
     -> [LargeFile]
   {
     let list = work + "/list"
     try VolumeProgram("find").run(
       [source, "-ignore_readdir_race", "-xdev", "-type", "f", "-links", "1", "-size", "+1M"] + tests
         + ["-fprintf", list, #"%i_%C@_%s %P\0"#], timeout: timeout)
-    let lines = try trying(to: "read \(list)") { () throws(Errno) in try Files.read(list) }
+    let lines = try withHostFailure(to: "read \(list)") { () throws(Errno) in try Files.read(list) }
     return lines.array.split(separator: 0).compactMap { line in
       Bytes(Array(line)).utf8?.split(atFirst: " ").map {
         LargeFile(version: String($0.before), path: String($0.after))

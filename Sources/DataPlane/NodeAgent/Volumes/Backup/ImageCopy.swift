@@ -4,7 +4,7 @@ import NodeAgentCore
 
 /// A copy of a mounted `VolumeImage`. It copies the used blocks, and then the blocks that were
 /// written meanwhile, until no writes remain. The result equals the image at one point in time.
-final class ImageCopy: VolumeCopy {
+final class VolumeImageCopy: VolumeCopy {
   private let original: VolumeImage
   private let copy: VolumeImage
   /// It keeps the file system mounted, so that nothing writes to the image except the device.
@@ -24,7 +24,7 @@ final class ImageCopy: VolumeCopy {
   private static let zeros = Bytes([UInt8](repeating: 0, count: Int(BlockSet.blockBytes) * 64))
 
   /// Throws if the volume has no image, or if the kernel cannot report the writes to it.
-  init(of original: VolumeImage, to copy: VolumeImage, tracing: TraceDirectory) throws {
+  init(of original: VolumeImage, to copy: VolumeImage, tracing: TracefsDirectory) throws {
     let root = try Files.open(original.mountPoint, [.read, .directory])
     guard original.isMounted, let device = try original.loopDevice()?.removingPrefix("/dev/") else {
       throw Errno.notFound
@@ -42,11 +42,11 @@ final class ImageCopy: VolumeCopy {
   }
 
   func copyWhileRunning() throws(HostFailure) {
-    try trying(to: "copy \(original.file)") { () throws(Errno) in
+    try withHostFailure(to: "copy \(original.file)") { () throws(Errno) in
       var previous = UInt64.max
       for _ in 0..<Self.passesMax {
         try Files.syncFileSystem(of: root.procPath)
-        let bytes = try copyPending(deadline: nil)
+        let bytes = try copyChangedBlocks(deadline: nil)
         // Otherwise, the last sync would wait for these writes while the pods are frozen.
         try target.syncData()
         guard bytes > Self.smallPassBytes, bytes < previous else { return }
@@ -56,10 +56,10 @@ final class ImageCopy: VolumeCopy {
   }
 
   func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
-    try trying(to: "copy \(original.file)") { () throws(Errno) in
+    try withHostFailure(to: "copy \(original.file)") { () throws(Errno) in
       try Files.syncFileSystem(of: root.procPath)
       // The file system itself can still write, for example to clear its journal.
-      while try copyPending(deadline: deadline) > 0 {}
+      while try copyChangedBlocks(deadline: deadline) > 0 {}
     }
     guard (try? source.status().size) == sizeBytes else {
       throw HostFailure("the volume was expanded during the copy")
@@ -78,7 +78,7 @@ final class ImageCopy: VolumeCopy {
     }
   }
 
-  private func copyPending(deadline: Instant?) throws(Errno) -> UInt64 {
+  private func copyChangedBlocks(deadline: Instant?) throws(Errno) -> UInt64 {
     let blocks =
       if let written = try trace?.drainWrittenBlocks() { written } else { try usedBlocks() }
     var (total, checked): (UInt64, UInt64) = (0, 0)

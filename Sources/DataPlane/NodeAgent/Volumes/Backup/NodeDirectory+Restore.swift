@@ -26,19 +26,19 @@ extension NodeDirectory {
     let snapshot = VolumeSnapshot(node: self)
     // The next node agent cleans up if this fails.
     defer {
-      try? snapshot.remove()
-      for volume in (try? volumes()) ?? [] { try? volume.unmount() }
+      try? snapshot.removeCopies()
+      for volume in (try? listLocalVolumes()) ?? [] { try? volume.unmount() }
     }
     let stream = try snapshot.create(of: name)
-    while case let part = try snapshot.read(stream), !part.isEmpty { try write(part) }
+    while case let part = try snapshot.readNextChunk(stream), !part.isEmpty { try write(part) }
     try snapshot.finish(stream, wasRead: true)
     return stream.volumes
   }
 
   /// Returns nil if the node has no data for the volume.
   public func existingVolume(_ name: String) throws(HostFailure) -> RestoredVolume? {
-    try volumes().first { $0.name == name }.map { volume throws(HostFailure) in
-      RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedReason())
+    try listLocalVolumes().first { $0.name == name }.map { volume throws(HostFailure) in
+      RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedSizeReason())
     }
   }
 
@@ -49,26 +49,26 @@ extension NodeDirectory {
     _ name: String, bytes: Int64, unlimitedReason: String?, from archive: String,
     source: String? = nil, replaces: Bool = false
   ) throws(HostFailure) -> RestoredVolume {
-    let (volume, tar) = (LocalVolume(name, of: self), try TarProgram.find())
-    func create(unlimitedReason: String?) throws(HostFailure) {
+    let (volume, tar) = (LocalVolume(name, of: self), try TarProgram.findExecutable())
+    func createVolume(unlimitedReason: String?) throws(HostFailure) {
       try volume.create(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
         root throws(HostFailure) in
-        let run = try SubprocessRun(
-          TarProgram.extract(tar, volume: source ?? name, from: archive, to: root), input: Bytes(),
+        let run = try SubprocessResult(
+          TarProgram.extractArchiveCommand(tar, volume: source ?? name, from: archive, to: root), input: Bytes(),
           timeout: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
         guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.errorSummary) }
-        try trying(to: "sync \(root)") { () throws(Errno) in try Files.syncFileSystem(of: root) }
+        try withHostFailure(to: "sync \(root)") { () throws(Errno) in try Files.syncFileSystem(of: root) }
       }
     }
     do throws(HostFailure) {
-      try create(unlimitedReason: unlimitedReason)
+      try createVolume(unlimitedReason: unlimitedReason)
     } catch {
       // The files of a full volume may need a few more blocks in a new file system.
       let isFull = ["No space left", "Wrote only"].contains { error.message.contains(bytes: $0) }
       guard unlimitedReason == nil, isFull else { throw error }
-      try create(unlimitedReason: "the restored files do not fit in the volume's size")
+      try createVolume(unlimitedReason: "the restored files do not fit in the volume's size")
     }
-    return RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedReason())
+    return RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedSizeReason())
   }
 }

@@ -39,34 +39,34 @@ struct PodFreezer: Hashable {
   var isStopped: Bool {
     let isFrozen =
       isVersion1
-      ? Files.kernelText(file).hasPrefix(bytes: "FROZEN")
-      : Files.kernelText(directory + "/cgroup.events").contains(bytes: "frozen 1")
+      ? Files.readKernelFile(file).hasPrefix(bytes: "FROZEN")
+      : Files.readKernelFile(directory + "/cgroup.events").contains(bytes: "frozen 1")
     return isFrozen || !Files.exists(directory)
   }
 
   /// Whether the pod was frozen at any time in the last `duration`.
   static func wasFrozen(_ uid: String, within duration: Duration) -> Bool {
-    thawTimes.with { $0[uid] }.map { $0 + duration >= Machine.now() } ?? false
+    thawTimes.withLock { $0[uid] }.map { $0 + duration >= Machine.now() } ?? false
   }
 
-  static func freezing(
+  static func withFrozenPods(
     _ pods: Set<PodFreezer>, _ body: () throws(HostFailure) -> Void
   ) throws(HostFailure) {
     if pods.isEmpty { return try body() }
-    let (script, input) = try trying(to: "start the process that thaws the pods") {
+    let (script, input) = try withHostFailure(to: "start the process that thaws the pods") {
       () throws(Errno) in try startThawScript(for: pods)
     }
-    thawTimes.with { times in
+    thawTimes.withLock { times in
       times = times.filter { $0.value + .seconds(3600) >= Machine.now() }
       for pod in pods { times[pod.uid] = Instant(nanoseconds: .max) }
     }
     let result = Result { () throws(HostFailure) in
-      try trying(to: "freeze the pods that use the volume") { () throws(Errno) in try freeze(pods) }
+      try withHostFailure(to: "freeze the pods that use the volume") { () throws(Errno) in try freeze(pods) }
       try body()
     }
     let thawing = pods.map { pod in Result { () throws(HostFailure) in try pod.thaw() } }
-    thawTimes.with { for pod in pods { $0[pod.uid] = Machine.now() } }
-    try trying(to: "stop the process that thaws the pods") { () throws(Errno) in
+    thawTimes.withLock { for pod in pods { $0[pod.uid] = Machine.now() } }
+    try withHostFailure(to: "stop the process that thaws the pods") { () throws(Errno) in
       try FileDescriptor(owning: input).close()
       _ = try script.wait()
     }
@@ -74,7 +74,7 @@ struct PodFreezer: Hashable {
   }
 
   func thaw() throws(HostFailure) {
-    try trying(to: "thaw the pod with UID \(uid)") { () throws(Errno) in try write(thawedValue) }
+    try withHostFailure(to: "thaw the pod with UID \(uid)") { () throws(Errno) in try writeFreezerState(thawedValue) }
   }
 
   /// Returns the process and the descriptor that writes to its input.
@@ -83,10 +83,10 @@ struct PodFreezer: Hashable {
     var script = ProcessSpecification(
       "/bin/sh", ["-c", thawScript, "thaw"] + pods.flatMap { [$0.file, $0.thawedValue] })
     script.descriptors = [pipe.reader.rawValue, nil, nil]
-    script.environment = ["PATH=" + SubprocessRun.searchPath]
+    script.environment = ["PATH=" + SubprocessResult.searchPath]
     script.newSession = true
     let process = try Process.spawn(script)
-    return (process, pipe.takeWriter().release())
+    return (process, pipe.takeWriter().releaseDescriptor())
   }
 
   private static func freeze(_ pods: Set<PodFreezer>) throws(Errno) {
@@ -99,12 +99,12 @@ struct PodFreezer: Hashable {
     while case let running = pods.filter({ !$0.isStopped }), !running.isEmpty {
       guard Machine.now() < deadline else { throw .timedOut }
       // cgroup v1 can miss a process that is forking, so the request is repeated.
-      for pod in running { try pod.write(pod.isVersion1 ? "FROZEN" : "1") }
+      for pod in running { try pod.writeFreezerState(pod.isVersion1 ? "FROZEN" : "1") }
       try timer.wait(milliseconds: 5, into: &events)
     }
   }
 
-  private func write(_ value: String) throws(Errno) {
+  private func writeFreezerState(_ value: String) throws(Errno) {
     do throws(Errno) {
       try Files.open(file, .write).write(Bytes(value))
     } catch {

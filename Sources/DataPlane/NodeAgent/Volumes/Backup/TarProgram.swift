@@ -6,27 +6,27 @@ import NodeAgentCore
 enum TarProgram {
   private static let commonFlags = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
 
-  static func find() throws(HostFailure) -> String {
-    guard let path = Process.find("tar", path: SubprocessRun.searchPath) else {
+  static func findExecutable() throws(HostFailure) -> String {
+    guard let path = Process.findExecutable("tar", path: SubprocessResult.searchPath) else {
       throw HostFailure("tar is not installed on the node: install the tar package")
     }
     return path
   }
 
   /// Writes the archive to standard output.
-  static func create(_ tar: String, volumes: [String], in directory: String) -> ProcessSpecification
+  static func createArchiveCommand(_ tar: String, volumes: [String], in directory: String) -> ProcessSpecification
   {
-    program(
+    makeCommand(
       tar,
       ["--create", "--file=-", "--format=pax", "--sparse", "--directory", directory, "--"]
         + volumes.map { $0 + "/data" })
   }
 
   /// Extracts the `data` directory of one volume. `archive` must be an absolute path.
-  static func extract(
+  static func extractArchiveCommand(
     _ tar: String, volume: String, from archive: String, to directory: String
   ) -> ProcessSpecification {
-    program(
+    makeCommand(
       tar,
       [
         "--extract", "--file", archive, "--same-owner", "--same-permissions",
@@ -35,7 +35,7 @@ enum TarProgram {
       ])
   }
 
-  private static func program(_ tar: String, _ arguments: [String]) -> ProcessSpecification {
+  private static func makeCommand(_ tar: String, _ arguments: [String]) -> ProcessSpecification {
     var program = ProcessSpecification(tar, commonFlags + arguments)
     // TAR_OPTIONS must not change the format.
     program.environment = []

@@ -21,7 +21,7 @@ extension FileSystemSpace {
 extension Files {
   /// Throws if writing `count` bytes to the disk of `path` would use its `reservedBytes`.
   static func requireSpace(_ count: UInt64, for path: String) throws(Errno) {
-    let disk = try space(path)
+    let disk = try fileSystemSpace(path)
     if disk.availableBytes < disk.reservedBytes + count { throw .noSpace }
   }
 }

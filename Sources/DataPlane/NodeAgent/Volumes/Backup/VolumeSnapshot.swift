@@ -15,12 +15,12 @@ struct VolumeSnapshot: Sendable {
 
   private var path: String { node.path + "/snapshot" }
   private var errorsFile: String { path + "/errors" }
-  private var tracing: TraceDirectory { TraceDirectory(path: path + "/tracing") }
+  private var tracing: TracefsDirectory { TracefsDirectory(path: path + "/tracing") }
 
   var exists: Bool { Files.exists(path) }
 
   /// A running tar process that writes the copies to a pipe.
-  final class Stream: Sendable {
+  final class ArchiveStream: Sendable {
     let volumes: [String]
     fileprivate let process: Process
     fileprivate let output: FileDescriptor
@@ -34,77 +34,77 @@ struct VolumeSnapshot: Sendable {
 
   /// Volumes that share pods, and those pods. They must be copied at the same point in time,
   /// because a database can keep its tables on one volume and its log on another.
-  private struct Group {
+  private struct VolumeGroup {
     var volumes: Set<String>
     var pods: Set<PodFreezer> = []
   }
 
   /// Copies the volume, and the volumes that share a pod with it.
-  func create(of name: String) throws(HostFailure) -> Stream {
-    guard try node.volumes().contains(where: { $0.name == name }) else {
+  func create(of name: String) throws(HostFailure) -> ArchiveStream {
+    guard try node.listLocalVolumes().contains(where: { $0.name == name }) else {
       throw HostFailure("the volume's data is missing from \(node.volumesPath)")
     }
-    let tar = try TarProgram.find()
+    let tar = try TarProgram.findExecutable()
     for _ in 0..<3 {
-      try remove()
-      let volumes = try group(of: name).volumes.sorted().map { LocalVolume($0, of: node) }
+      try removeCopies()
+      let volumes = try volumeGroup(of: name).volumes.sorted().map { LocalVolume($0, of: node) }
       for volume in volumes { try volume.withMounted { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
       // The first volumes have changed again by the time that the last one is copied.
       for copy in copies + copies.dropLast() { try copy.copyWhileRunning() }
-      let group = try group(of: name)
+      let group = try volumeGroup(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }
       var isConsistent = false
-      try PodFreezer.freezing(group.pods) { () throws(HostFailure) in
+      try PodFreezer.withFrozenPods(group.pods) { () throws(HostFailure) in
         let deadline = Machine.now() + PodFreezer.durationMax
         for copy in copies { try copy.copyWhileFrozen(deadline: deadline) }
-        isConsistent = try self.group(of: name).pods.allSatisfy {
+        isConsistent = try self.volumeGroup(of: name).pods.allSatisfy {
           group.pods.contains($0) && $0.isStopped
         }
       }
       guard isConsistent else { continue }
       for copy in copies { try copy.finish() }
-      return try stream(volumes.map(\.name), with: tar)
+      return try startArchiveStream(volumes.map(\.name), with: tar)
     }
     throw HostFailure("new pods started to use the volume during each of 3 attempts to copy it")
   }
 
   /// Returns the next part of the archive, or nothing at its end.
-  func read(_ stream: Stream) throws(HostFailure) -> Bytes {
-    try trying(to: "read the output of tar") { () throws(Errno) in try stream.output.read(64 << 10)
+  func readNextChunk(_ stream: ArchiveStream) throws(HostFailure) -> Bytes {
+    try withHostFailure(to: "read the output of tar") { () throws(Errno) in try stream.output.read(64 << 10)
     }
   }
 
   /// Removes the copies. Throws if the archive was read to its end and is incomplete.
-  func finish(_ stream: Stream, wasRead: Bool) throws(HostFailure) {
-    let exit = try trying(to: "wait for tar") { () throws(Errno) in
+  func finish(_ stream: ArchiveStream, wasRead: Bool) throws(HostFailure) {
+    let exit = try withHostFailure(to: "wait for tar") { () throws(Errno) in
       if !wasRead { try stream.process.signal(.kill) }
       return try stream.process.wait()
     }
-    let errors = Files.kernelText(errorsFile).prefix(300)
-    try remove()
+    let errors = Files.readKernelFile(errorsFile).prefix(300)
+    try removeCopies()
     if wasRead, exit != .exited(code: 0) { throw HostFailure("tar failed: \(errors)") }
   }
 
-  func remove() throws(HostFailure) {
+  func removeCopies() throws(HostFailure) {
     tracing.removeInstances()
-    try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
   }
 
   /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.
-  func recover() throws(HostFailure) {
-    for pod in try node.pods() where !volumes(of: pod).isEmpty { try PodFreezer(pod)?.thaw() }
-    try remove()
+  func cleanUpInterruptedBackup() throws(HostFailure) {
+    for pod in try node.listPodDirectories() where !localVolumeNames(of: pod).isEmpty { try PodFreezer(pod)?.thaw() }
+    try removeCopies()
   }
 
-  private func volumes(of pod: PodDirectory) -> Set<String> {
+  private func localVolumeNames(of pod: PodDirectory) -> Set<String> {
     Set(VolumeDirectories(pod).hostPaths.compactMap { LocalVolume(atPath: $0, of: node)?.name })
   }
 
-  private func group(of name: String) throws(HostFailure) -> Group {
-    var group = Group(volumes: [name])
-    var users = try node.pods().map { (pod: $0, volumes: volumes(of: $0)) }
+  private func volumeGroup(of name: String) throws(HostFailure) -> VolumeGroup {
+    var group = VolumeGroup(volumes: [name])
+    var users = try node.listPodDirectories().map { (pod: $0, volumes: localVolumeNames(of: $0)) }
     while let index = users.firstIndex(where: { !$0.volumes.isDisjoint(with: group.volumes) }) {
       let user = users.remove(at: index)
       group.volumes.formUnion(user.volumes)
@@ -115,15 +115,15 @@ struct VolumeSnapshot: Sendable {
 
   /// A copy that filled the disk would cause evictions.
   private func checkSpace(for volumes: [LocalVolume]) throws(HostFailure) {
-    let disk = try trying(to: "create \(path)") { () throws(Errno) in
+    let disk = try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path)
-      return try Files.space(path)
+      return try Files.fileSystemSpace(path)
     }
     let needed =
       UInt64(DiskUsage(of: volumes.map(\.data)).bytes) + disk.reservedBytes
-    let available = try trying(to: "free space for \(path)") { () throws(Errno) in
-      try DeletedVolumes(in: node.volumesPath).freeSpace { $0.availableBytes + $1 >= needed }
-      return try Files.space(path).availableBytes
+    let available = try withHostFailure(to: "free space for \(path)") { () throws(Errno) in
+      try DeletedVolumeStore(in: node.volumesPath).freeSpace { $0.availableBytes + $1 >= needed }
+      return try Files.fileSystemSpace(path).availableBytes
     }
     guard available < needed else { return }
     throw HostFailure(
@@ -133,26 +133,26 @@ struct VolumeSnapshot: Sendable {
 
   private func startCopy(of volume: LocalVolume) throws(HostFailure) -> any VolumeCopy {
     let (target, work) = ("\(path)/volumes/\(volume.name)", "\(path)/work/\(volume.name)")
-    try trying(to: "create \(target)") { () throws(Errno) in
+    try withHostFailure(to: "create \(target)") { () throws(Errno) in
       try Files.makeDirectories(target)
       try Files.makeDirectories(work)
     }
     // A plain directory has no block device, and some kernels cannot trace one.
     let image = VolumeImage(file: work + "/image", mountPoint: target)
-    if let copy = try? ImageCopy(of: volume.image, to: image, tracing: tracing) { return copy }
+    if let copy = try? VolumeImageCopy(of: volume.image, to: image, tracing: tracing) { return copy }
     return DirectoryCopy(of: volume.data, to: target + "/data", work: work)
   }
 
-  private func stream(_ names: [String], with tar: String) throws(HostFailure) -> Stream {
-    try trying(to: "run \(tar)") { () throws(Errno) in
+  private func startArchiveStream(_ names: [String], with tar: String) throws(HostFailure) -> ArchiveStream {
+    try withHostFailure(to: "run \(tar)") { () throws(Errno) in
       let pipe = try Pipe()
       let errors = try Files.open(errorsFile, [.write, .create, .truncate])
       defer { extendLifetime(errors) }
-      var program = TarProgram.create(tar, volumes: names, in: path + "/volumes")
+      var program = TarProgram.createArchiveCommand(tar, volumes: names, in: path + "/volumes")
       program.descriptors = [nil, pipe.writer.rawValue, errors.rawValue]
       program.deathSignal = .kill
       let process = try Process.spawn(program)
-      return Stream(volumes: names, process: process, output: pipe.takeReader())
+      return ArchiveStream(volumes: names, process: process, output: pipe.takeReader())
     }
   }
 }

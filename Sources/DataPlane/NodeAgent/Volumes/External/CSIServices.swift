@@ -3,14 +3,14 @@ import NodeAgentCore
 import Objects
 
 /// Gives worker threads blocking access to the CSI drivers and API data on the agent's loop.
-struct CSIServices: Sendable {
+struct BlockingCSIAccess: Sendable {
   let client: PluginClient
   let registry: LoopBound<PluginRegistry>
   let apiServer: LoopBound<APIServerClient>
 
   func driver(of volume: CSIVolumeID) throws(HostFailure) -> CSIDriver {
-    let driver: CSIDriver? = try client.wait {
-      registry.value.driver(named: volume.driver, completion: $0)
+    let driver: CSIDriver? = try client.waitSynchronously {
+      registry.value.findCSIDriver(named: volume.driver, completion: $0)
     }
     guard let driver else {
       throw HostFailure(
@@ -21,15 +21,15 @@ struct CSIServices: Sendable {
   }
 
   /// Returns the data of a Secret. It is read for each call and never stored on the node.
-  func secrets(_ key: ObjectKey?) throws(HostFailure) -> [String: String] {
+  func fetchSecretData(_ key: ObjectKey?) throws(HostFailure) -> [String: String] {
     guard let key else { return [:] }
-    return try client.wait { apiServer.value.secret(key, completion: $0) }.get()
+    return try client.waitSynchronously { apiServer.value.fetchSecretData(key, completion: $0) }.get()
   }
 
-  func tokens(_ requests: [PodTokenRequest]) throws(HostFailure) -> [PodTokenRequest: IssuedToken] {
+  func fetchTokens(_ requests: [PodTokenRequest]) throws(HostFailure) -> [PodTokenRequest: IssuedToken] {
     var tokens: [PodTokenRequest: IssuedToken] = [:]
     for request in requests {
-      tokens[request] = try client.wait { apiServer.value.token(request, completion: $0) }.get()
+      tokens[request] = try client.waitSynchronously { apiServer.value.requestToken(request, completion: $0) }.get()
     }
     return tokens
   }

@@ -11,32 +11,32 @@ import Objects
 ///
 /// The mount points are in the kubelet's directory. A pod's directory has only links to them, so
 /// removing it cannot delete a volume's files.
-final class ExternalVolumes: Sendable {
+final class ExternalVolumeMounter: Sendable {
   private let node: NodeDirectory
   private let kubelet: KubeletDirectory
-  private let services: CSIServices
+  private let services: BlockingCSIAccess
   /// The states by attachment name. CSI allows one call at a time for a volume, so each has a lock.
-  private let states = Guarded([String: Guarded<State>]())
+  private let states = Guarded([String: Guarded<MountState>]())
 
-  private struct State {
+  private struct MountState {
     var isStaged = false
     /// By mount point.
     var published: [String: MountRequest] = [:]
   }
 
-  init(_ node: NodeDirectory, kubelet: KubeletDirectory, services: CSIServices) {
+  init(_ node: NodeDirectory, kubelet: KubeletDirectory, services: BlockingCSIAccess) {
     (self.node, self.kubelet, self.services) = (node, kubelet, services)
   }
 
   private func withState<Value: Sendable>(
-    of attachment: String?, _ body: (inout State) throws(HostFailure) -> Value
+    of attachment: String?, _ body: (inout MountState) throws(HostFailure) -> Value
   ) throws(HostFailure) -> Value {
-    let state = states.with { states -> Guarded<State> in
-      let state = attachment.flatMap { states[$0] } ?? Guarded(State())
+    let state = states.withLock { states -> Guarded<MountState> in
+      let state = attachment.flatMap { states[$0] } ?? Guarded(MountState())
       if let attachment { states[attachment] = state }
       return state
     }
-    return try state.with(body)
+    return try state.withLock(body)
   }
 
   // MARK: - Mounting
@@ -44,15 +44,15 @@ final class ExternalVolumes: Sendable {
   func mount(_ request: MountRequest) throws(HostFailure) {
     let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
     var target = HostPath(
-      kubelet.onHost(request.target), request.isBlock ? .blockDevice : .directory)
-    try kubelet.share()
+      kubelet.translateToHostPath(request.target), request.isBlock ? .blockDevice : .directory)
+    try kubelet.makeSharedMount()
     let record = { () throws(HostFailure) in
       let record = MountRecord(path: request.target, of: request.csi)
       try MountRecords(of: pod).write(record, as: request.volumes.first ?? "")
     }
     switch request.source {
     case .nfs(let export):
-      try NFSMount.checkHost()
+      try NFSMount.checkHostSupport()
       try record()
       try NFSMount(path: target.path)
         .mount(export, options: request.options, isReadOnly: request.isReadOnly)
@@ -70,7 +70,7 @@ final class ExternalVolumes: Sendable {
         target.groupChange = request.groupChange
       }
     }
-    try VolumeDirectories(pod).link(request.volumes, to: target, group: request.group)
+    try VolumeDirectories(pod).linkVolumes(request.volumes, to: target, group: request.group)
   }
 
   private func stage(_ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver)
@@ -79,7 +79,7 @@ final class ExternalVolumes: Sendable {
     guard let path = driver.stagingPath(of: volume, request), let name = volume.attachment else {
       return
     }
-    let call = driver.stage(volume, request, secrets: try services.secrets(volume.stageSecret))
+    let call = driver.stageCall(volume, request, secrets: try services.fetchSecretData(volume.stageSecret))
     try MountRecords(of: node).write(MountRecord(path: path, of: volume), as: name)
     try makeDirectory(path)
     try services.client.send(call, to: driver.socket)
@@ -89,9 +89,9 @@ final class ExternalVolumes: Sendable {
     _ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver,
     recording record: () throws(HostFailure) -> Void
   ) throws(HostFailure) {
-    let call = driver.publish(
-      volume, request, secrets: try services.secrets(volume.publishSecret),
-      tokens: try services.tokens(volume.tokens))
+    let call = driver.publishCall(
+      volume, request, secrets: try services.fetchSecretData(volume.publishSecret),
+      tokens: try services.fetchTokens(volume.tokens))
     try record()
     // The driver creates the mount point itself.
     try makeDirectory(Files.directory(of: request.target))
@@ -99,34 +99,34 @@ final class ExternalVolumes: Sendable {
   }
 
   private func makeDirectory(_ name: String) throws(HostFailure) {
-    let path = kubelet.onHost(name)
-    try trying(to: "create \(path)") { () throws(Errno) in
+    let path = kubelet.translateToHostPath(name)
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path, mode: 0o750)
     }
   }
 
-  func measure(_ request: MountRequest) -> VolumeStats? {
+  func measureVolume(_ request: MountRequest) -> VolumeStats? {
     guard let volume = request.csi else {
-      return VolumeStats.read(at: kubelet.onHost(request.target))
+      return VolumeStats.read(at: kubelet.translateToHostPath(request.target))
     }
     // A driver that is restarting has no statistics until the next measurement.
     guard let driver = try? services.driver(of: volume.id), driver.has(.statistics) else {
       return nil
     }
     return try? VolumeStats(
-      services.client.send(driver.statistics(of: volume, request), to: driver.socket))
+      services.client.send(driver.volumeStatsCall(of: volume, request), to: driver.socket))
   }
 
   // MARK: - Unmounting
 
-  func unmount(_ pod: PodDirectory) throws(HostFailure) {
+  func unmountVolumes(_ pod: PodDirectory) throws(HostFailure) {
     let records = MountRecords(of: pod)
     var failure: HostFailure?
-    for (name, record) in try records.all() {
+    for (name, record) in try records.readAll() {
       do throws(HostFailure) {
         try withState(of: record.attachment) { state throws(HostFailure) in
           state.published[record.path] = nil
-          try undo(record, by: CSIDriver.unpublish)
+          try undoMount(record, by: CSIDriver.unpublishCall)
           try records.remove(name)
         }
       } catch {
@@ -137,7 +137,7 @@ final class ExternalVolumes: Sendable {
     if let failure { throw failure }
   }
 
-  private func undo(_ record: MountRecord, by call: (String, String) -> PluginCall)
+  private func undoMount(_ record: MountRecord, by call: (String, String) -> PluginCall)
     throws(HostFailure)
   {
     if let volume = record.volume {
@@ -146,7 +146,7 @@ final class ExternalVolumes: Sendable {
         call(volume.handle, record.path), to: services.driver(of: volume).socket,
         tolerating: .notFound)
     } else {
-      try NFSMount(path: kubelet.onHost(record.path)).unmount()
+      try NFSMount(path: kubelet.translateToHostPath(record.path)).unmount()
     }
     try kubelet.removeMountPoint(record.path)
   }
@@ -155,42 +155,42 @@ final class ExternalVolumes: Sendable {
 
   func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
     do throws(HostFailure) {
-      guard case .use(let use) = operation else { return try release(name) }
-      return try use.expandedBytes.map { bytes throws(HostFailure) in try expand(name, to: bytes) }
+      guard case .use(let use) = operation else { return try releaseVolume(name) }
+      return try use.expandedBytes.map { bytes throws(HostFailure) in try expandVolume(name, to: bytes) }
         ?? .ready(path: kubelet.path)
     } catch {
       return .failed(error.message)
     }
   }
 
-  private func expand(_ name: String, to bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+  private func expandVolume(_ name: String, to bytes: Int64) throws(HostFailure) -> VolumeOutcome {
     try withState(of: name) { state throws(HostFailure) in
       let writable = state.published.values.filter { !$0.isReadOnly }
       guard let request = writable.first ?? state.published.values.first, let volume = request.csi
       else { return .awaitsRestart }
       let driver = try services.driver(of: volume.id)
       if driver.has(.expansion) {
-        let secrets = try services.secrets(volume.expandSecret)
+        let secrets = try services.fetchSecretData(volume.expandSecret)
         try services.client.send(
-          driver.expand(volume, request, to: bytes, secrets: secrets), to: driver.socket)
+          driver.expandCall(volume, request, to: bytes, secrets: secrets), to: driver.socket)
       }
       return .ready(path: kubelet.path)
     }
   }
 
-  private func release(_ name: String) throws(HostFailure) -> VolumeOutcome {
+  private func releaseVolume(_ name: String) throws(HostFailure) -> VolumeOutcome {
     try withState(of: name) { state throws(HostFailure) in
-      for pod in try node.pods()
-      where try MountRecords(of: pod).all().contains(where: { $0.record.attachment == name }) {
+      for pod in try node.listPodDirectories()
+      where try MountRecords(of: pod).readAll().contains(where: { $0.record.attachment == name }) {
         return .awaitsRestart
       }
       state.isStaged = false
       let records = MountRecords(of: node)
       if let record = try records.read(name) {
-        try undo(record, by: CSIDriver.unstage)
+        try undoMount(record, by: CSIDriver.unstageCall)
         try records.remove(name)
       }
-      states.with { $0[name] = nil }
+      states.withLock { $0[name] = nil }
       return .deleted
     }
   }
@@ -199,13 +199,13 @@ final class ExternalVolumes: Sendable {
   /// stay, so that the next agent completes the cleanup.
   static func detachAll(of node: NodeDirectory) throws(HostFailure) {
     let kubelet = KubeletDirectory(of: node)
-    for records in try node.pods().map(MountRecords.init(of:)) + [MountRecords(of: node)] {
-      for (_, record) in try records.all() {
-        let path = kubelet.onHost(record.path)
+    for records in try node.listPodDirectories().map(MountRecords.init(of:)) + [MountRecords(of: node)] {
+      for (_, record) in try records.readAll() {
+        let path = kubelet.translateToHostPath(record.path)
         if record.volume == nil { try NFSMount(path: path).unmount() }
-        try trying(to: "unmount \(path)") { () throws(Errno) in try Mounts.detach(path) }
+        try withHostFailure(to: "unmount \(path)") { () throws(Errno) in try Mounts.detach(path) }
       }
     }
-    try kubelet.unshare(for: node)
+    try kubelet.undoSharedMount(for: node)
   }
 }

@@ -14,8 +14,8 @@ struct MountRecords: Sendable {
 
   var exists: Bool { Files.exists(directory) }
 
-  func names() throws(HostFailure) -> [String] {
-    try trying(to: "list \(directory)") { () throws(Errno) in
+  func listNames() throws(HostFailure) -> [String] {
+    try withHostFailure(to: "list \(directory)") { () throws(Errno) in
       guard exists else { return [] }
       // Other names are the temporary files of an interrupted write.
       return try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) }?
@@ -23,27 +23,27 @@ struct MountRecords: Sendable {
     }
   }
 
-  func all() throws(HostFailure) -> [(name: String, record: MountRecord)] {
-    try names().map { name throws(HostFailure) in try read(name).map { (name, $0) } }
+  func readAll() throws(HostFailure) -> [(name: String, record: MountRecord)] {
+    try listNames().map { name throws(HostFailure) in try read(name).map { (name, $0) } }
       .compactMap(\.self)
   }
 
   func read(_ name: String) throws(HostFailure) -> MountRecord? {
-    try readStateFile(file(name), MountRecord.init(decoding:))
+    try readStateFile(filePath(name), MountRecord.init(decoding:))
   }
 
   func write(_ record: MountRecord, as name: String) throws(HostFailure) {
     guard try read(name) != record else { return }
-    try trying(to: "write \(file(name))") { () throws(Errno) in
+    try withHostFailure(to: "write \(filePath(name))") { () throws(Errno) in
       try Files.makeDirectories(directory)
       try Files.syncDirectory(Files.directory(of: directory))
-      try Files.replace(file(name), with: record.encoded)
+      try Files.replace(filePath(name), with: record.encoded)
     }
   }
 
   func remove(_ name: String) throws(HostFailure) {
-    try trying(to: "remove \(file(name))") { () throws(Errno) in try Files.removeTree(file(name)) }
+    try withHostFailure(to: "remove \(filePath(name))") { () throws(Errno) in try Files.removeTree(filePath(name)) }
   }
 
-  private func file(_ name: String) -> String { "\(directory)/\(name).json" }
+  private func filePath(_ name: String) -> String { "\(directory)/\(name).json" }
 }

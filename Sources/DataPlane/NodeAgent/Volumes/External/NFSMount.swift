@@ -6,11 +6,11 @@ import NodeAgentCore
 struct NFSMount {
   let path: String
 
-  static func checkHost() throws(HostFailure) { _ = try VolumeProgram("mount.nfs") }
+  static func checkHostSupport() throws(HostFailure) { _ = try VolumeProgram("mount.nfs") }
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostFailure) {
     if Mounts.isMountPoint(path) { return }
-    try trying(to: "create \(path)") { () throws(Errno) in
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path, mode: 0o750)
     }
     // mount.nfs would retry for two minutes. The agent reports each failure and retries itself.

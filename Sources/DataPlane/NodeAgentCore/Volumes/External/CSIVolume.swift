@@ -22,12 +22,12 @@ public struct CSIVolume: Hashable, Sendable {
   private var groupPolicy: String?
 
   /// Reads `spec.csi` of a PersistentVolume. `pod` is the desired pod.
-  init(persistent source: PodReader, of pod: CoreV1.Pod, name: PodName) throws(PodError) {
+  init(persistent source: PodReader, of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     id = CSIVolumeID(
       driver: try source["driver"].requiredText(), handle: try source["volumeHandle"].requiredText()
     )
     attachment = id.attachmentName(node: pod.spec.nodeName)
-    fileSystem = try source["fsType"].text() ?? ""
+    fileSystem = try source["fsType"].optionalText() ?? ""
     let volume = CoreV1.CSIPersistentVolumeSource(source)
     attributes = volume.volumeAttributes.dictionary
     stageSecret = Self.secretKey(volume.nodeStageSecretRef)
@@ -37,14 +37,14 @@ public struct CSIVolume: Hashable, Sendable {
   }
 
   /// Reads the `csi` member of one of a pod's volumes.
-  init(inline source: PodReader, named volume: String, of pod: CoreV1.Pod, name: PodName)
+  init(inline source: PodReader, named volume: String, of pod: CoreV1.Pod, name: PodIdentity)
     throws(PodError)
   {
     id = CSIVolumeID(
       driver: try source["driver"].requiredText(),
       handle: "csi-" + Hex.encode(SHA256.hash(name.uid + volume)))
     attachment = nil
-    fileSystem = try source["fsType"].text() ?? ""
+    fileSystem = try source["fsType"].optionalText() ?? ""
     // These fields are the same as those of a PersistentVolume.
     let fields = CoreV1.CSIPersistentVolumeSource(source)
     attributes = fields.volumeAttributes.dictionary
@@ -55,11 +55,11 @@ public struct CSIVolume: Hashable, Sendable {
   private static func secretKey(
     _ reference: CoreV1.SecretReference?, in namespace: String? = nil
   ) -> ObjectKey? {
-    reference.flatMap { PodSources.key(.secret, $0.name, in: namespace ?? $0.namespace) }
+    reference.flatMap { PodConfigSources.key(.secret, $0.name, in: namespace ?? $0.namespace) }
   }
 
   /// Applies the CSIDriver's spec. Throws `.unavailable` if it does not allow this kind of volume.
-  private mutating func applyDriverSettings(of pod: CoreV1.Pod, name: PodName) throws(PodError) {
+  private mutating func applyDriverSettings(of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     let driverObject = pod.json["csiDrivers"]?[id.driver]
     let spec = StorageV1.CSIDriverSpec(value: driverObject)
     let mode = attachment == nil ? "Ephemeral" : "Persistent"
@@ -97,7 +97,7 @@ public struct CSIVolume: Hashable, Sendable {
   private static let prefix = "csi.storage.k8s.io/"
 
   /// Returns the entry with the pod's tokens, for the volume context or the secrets.
-  func entry(for tokens: [PodTokenRequest: IssuedToken]) -> [String: String] {
+  func tokenEntry(for tokens: [PodTokenRequest: IssuedToken]) -> [String: String] {
     var byAudience = JSONObject()
     for request in self.tokens {
       byAudience[request.audience] = tokens[request].map {

@@ -20,17 +20,17 @@ public struct MountRecord: Equatable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
-    path = try file["path"].read("a path") { value in
-      value.string.flatMap { KubeletPath.suffix(of: $0) == nil ? nil : $0 }
+    path = try file["path"].convertValue("a path") { value in
+      value.string.flatMap { KubeletPath.pathBelowRoot(of: $0) == nil ? nil : $0 }
     }
-    volume = try file.optional("volume")?.read("a volume") {
+    volume = try file.optionalMember("volume")?.convertValue("a volume") {
       $0.string.flatMap(CSIVolumeID.init(uniqueName:))
     }
-    attachment = try file.optional("attachment")?.string()
+    attachment = try file.optionalMember("attachment")?.string()
   }
 
   public var encoded: Bytes {
-    let value = JSONValue.compactObject([
+    let value = JSONValue.objectOmittingNils([
       "format": .string(Self.format), "path": .string(path),
       "volume": volume.map { .string($0.uniqueName) }, "attachment": attachment.map { .string($0) },
     ])

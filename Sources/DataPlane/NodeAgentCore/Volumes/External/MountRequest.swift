@@ -17,7 +17,7 @@ public struct MountRequest: Hashable, Sendable {
   public internal(set) var isBlock = false
   /// The pod's `fsGroup`.
   public let group: UInt32?
-  public let groupChange: HostPath.GroupChange
+  public let groupChange: HostPath.GroupChangePolicy
 
   public enum Source: Hashable, Sendable {
     /// An export in the syntax of mount(8): `server:/path`.
@@ -28,12 +28,12 @@ public struct MountRequest: Hashable, Sendable {
   /// Reads the `nfs` or `csi` member of a pod's volume, or of the spec of the PersistentVolume
   /// named `persistent`.
   init(
-    _ spec: PodReader, volume: String, persistent: String?, of pod: CoreV1.Pod, name: PodName
+    _ spec: PodReader, volume: String, persistent: String?, of pod: CoreV1.Pod, name: PodIdentity
   ) throws(PodError) {
     (podUID, volumes, directoryName) = (name.uid, [volume], persistent ?? volume)
     let context = pod.specReader["securityContext"]
-    group = try context["fsGroup"].count().map { UInt32($0) }
-    groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
+    group = try context["fsGroup"].nonNegativeInt().map { UInt32($0) }
+    groupChange = try context["fsGroupChangePolicy"].readEnumCase() ?? .always
     let fields = spec["nfs"].ifPresent ?? spec["csi"]
     if spec["nfs"].isPresent {
       let server = try fields["server"].requiredText()
@@ -51,7 +51,7 @@ public struct MountRequest: Hashable, Sendable {
       source = .csi(try CSIVolume(persistent: fields, of: pod, name: name))
     }
     isReadOnly = fields.value["readOnly"] == true
-    options = try spec["mountOptions"].texts()
+    options = try spec["mountOptions"].textList()
     isBlock = CoreV1.PersistentVolumeSpec(spec).volumeMode == "Block"
     if isBlock, csi == nil { throw .unsupported(fields: [spec.path + ".volumeMode with nfs"]) }
   }
@@ -62,7 +62,7 @@ public struct MountRequest: Hashable, Sendable {
 
   /// The mount point, in the kubelet's directory.
   public var target: String {
-    let volumes = KubeletPath.pod(podUID) + "/volumes"
+    let volumes = KubeletPath.podDirectoryPath(podUID) + "/volumes"
     return switch source {
     case .nfs: "\(volumes)/kubernetes.io~nfs/\(directoryName)"
     case .csi where isBlock: "\(KubeletPath.csi)/volumeDevices/publish/\(directoryName)/\(podUID)"

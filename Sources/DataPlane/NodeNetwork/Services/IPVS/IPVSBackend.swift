@@ -6,7 +6,7 @@ import NodeNetworkCore
 /// Implements Services with IPVS. IPVS only selects endpoints, so nftables is still used to reject
 /// connections and for source NAT.
 final class IPVSBackend: ProxyBackend {
-  private let network: NodeNetwork
+  private let network: NodeNetworkSettings
   private let scheduler: IPVSScheduler
   private let firewall: ServiceFirewall
   private var plan: IPVSPlan
@@ -23,7 +23,7 @@ final class IPVSBackend: ProxyBackend {
     }
   }
 
-  init(_ network: NodeNetwork, scheduler: IPVSScheduler) throws(ProxyFailure) {
+  init(_ network: NodeNetworkSettings, scheduler: IPVSScheduler) throws(ProxyFailure) {
     guard Self.isAvailable else {
       throw ProxyFailure(
         "IPVS is not available in this kernel: run `modprobe ip_vs`, or use --proxy-mode "
@@ -39,25 +39,25 @@ final class IPVSBackend: ProxyBackend {
 
   /// Removes everything that this backend creates, except the sysctls, which other programs may
   /// need.
-  static func remove(_ family: IPFamily) throws(ProxyFailure) {
+  static func removeKernelState(_ family: IPFamily) throws(ProxyFailure) {
     try withProxyFailure(to: "remove the Services from IPVS") {
       var routing = try NetlinkSocket(.route)
-      let ports = try ExternalPorts(removingFrom: routing.rules(family), routing.routes(family))
-      try routing.perform(ports.deletions)
+      let ports = try ExternalIPRouting(removingFrom: routing.rules(family), routing.routes(family))
+      try routing.sendBatch(ports.deletions)
       // A netlink query would load the IPVS module if it is not loaded.
-      guard Files.exists(IPVSListing.path) else { return }
+      guard Files.exists(IPVSProcFileParser.path) else { return }
       var ipvs = try IPVSSocket()
-      let services = try ipvs.services(family)
-      try ipvs.perform(IPVSPlan.removal(from: services))
+      let services = try ipvs.listServices(family)
+      try ipvs.perform(IPVSPlan.removalCommands(from: services))
     }
-    try ServiceFirewall.remove(family, mode: .ipvs)
+    try ServiceFirewall.removeTable(family, mode: .ipvs)
   }
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
-    let differences = try syncSettings() + firewall.synchronize(with: table)
+    let differences = try syncSysctls() + firewall.synchronize(with: table)
     let ports = try withProxyFailure(to: "read the host's routing rules") {
-      try ExternalPorts(
+      try ExternalIPRouting(
         from: routing.rules(network.family), routing.routes(network.family), to: table,
         network: network)
     }
@@ -67,15 +67,15 @@ final class IPVSBackend: ProxyBackend {
     plan.excludeBroadcasts(of: addresses.map(\.network))
     let commands = try withProxyFailure(to: "read the IPVS table") {
       try plan.synchronize(
-        ipvs.services(network.family), ipvs.allDestinations(), with: table, now: now)
+        ipvs.listServices(network.family), ipvs.allDestinations(), with: table, now: now)
     }
     try write(commands, ports)
     return differences + commands.count + ports.deletions.count + ports.additions.count
   }
 
-  func apply(_ changes: [TableChange], now: Instant) throws(ProxyFailure) {
+  func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
     try firewall.apply(changes)
-    try write(plan.apply(changes, now: now), ExternalPorts(changes))
+    try write(plan.apply(changes, now: now), ExternalIPRouting(changes))
     guard let nextDue, nextDue <= now else { return }
     try withProxyFailure(to: "delete drained endpoints from IPVS") {
       let destinations = try ipvs.destinations(of: plan.drainingServices)
@@ -89,9 +89,9 @@ final class IPVSBackend: ProxyBackend {
   func mayHaveDrifted() -> Bool { true }
 
   /// Corrects the IPVS sysctls, and returns the number of changed settings.
-  private func syncSettings() throws(ProxyFailure) -> Int {
+  private func syncSysctls() throws(ProxyFailure) -> Int {
     try withProxyFailure(to: "change the settings under net.ipv4.vs") {
-      let all = IPVSSetting.all(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
+      let all = IPVSSetting.requiredSettings(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
       let outdated = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
       for setting in outdated {
         try Files.open(setting.path, .write).write(Bytes("\(setting.value)"))
@@ -100,9 +100,9 @@ final class IPVSBackend: ProxyBackend {
     }
   }
 
-  private func write(_ commands: [IPVSCommand], _ ports: ExternalPorts) throws(ProxyFailure) {
+  private func write(_ commands: [IPVSCommand], _ ports: ExternalIPRouting) throws(ProxyFailure) {
     try withProxyFailure(to: "delete the routing rule for an external IP") {
-      try routing.perform(ports.deletions)
+      try routing.sendBatch(ports.deletions)
     }
     do {
       try ipvs.perform(commands)
@@ -112,7 +112,7 @@ final class IPVSBackend: ProxyBackend {
       throw ProxyFailure("cannot update the IPVS table: \(error)\(hint)")
     }
     try withProxyFailure(to: "add the routing rule for an external IP") {
-      try routing.perform(ports.additions)
+      try routing.sendBatch(ports.additions)
     }
   }
 }

@@ -4,7 +4,7 @@ import Netlink
 
 /// Reads and writes the IPVS table of this network namespace.
 struct IPVSSocket: ~Copyable {
-  private let family: IPVSFamily
+  private let family: IPVSRequestBuilder
   private var socket: NetlinkSocket
 
   /// The batch size. It is small enough for the socket buffer to hold an error for every command.
@@ -13,18 +13,18 @@ struct IPVSSocket: ~Copyable {
   /// Loads the IPVS module. Throws `Errno.notFound` if the kernel does not have IPVS.
   init() throws(Errno) {
     var socket = try NetlinkSocket(.generic)
-    family = try socket.reply(to: IPVSFamily.find, IPVSFamily.init)
+    family = try socket.reply(to: IPVSRequestBuilder.find, IPVSRequestBuilder.init)
     self.socket = socket
   }
 
-  mutating func services(_ ipFamily: IPFamily) throws(Errno) -> [IPVSService] {
+  mutating func listServices(_ ipFamily: IPFamily) throws(Errno) -> [IPVSService] {
     try socket.dump(family.listServices, IPVSService.init).filter {
       $0.key.endpoint.address.family == ipFamily
     }
   }
 
   func allDestinations() throws -> [IPVSService.Key: [IPVSDestination]] {
-    try IPVSListing.destinations(in: Files.read(IPVSListing.path))
+    try IPVSProcFileParser.destinations(in: Files.read(IPVSProcFileParser.path))
   }
 
   mutating func destinations(
@@ -32,7 +32,7 @@ struct IPVSSocket: ~Copyable {
   ) throws(Errno) -> [IPVSService.Key: [IPVSDestination]] {
     var found: [IPVSService.Key: [IPVSDestination]] = [:]
     for key in services {
-      found[key] = try socket.dump(family.listDestinations(of: key), IPVSDestination.init)
+      found[key] = try socket.dump(family.listDestinationsRequest(of: key), IPVSDestination.init)
     }
     return found
   }
@@ -42,7 +42,7 @@ struct IPVSSocket: ~Copyable {
     var failure: Errno?
     for start in stride(from: 0, to: commands.count, by: Self.batchCommandsMax) {
       do {
-        try socket.perform(family.batch(commands[start...].prefix(Self.batchCommandsMax)))
+        try socket.sendBatch(family.encodeBatch(commands[start...].prefix(Self.batchCommandsMax)))
       } catch {
         failure = failure ?? error
       }

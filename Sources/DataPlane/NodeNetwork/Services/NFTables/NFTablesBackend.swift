@@ -5,12 +5,12 @@ import NodeNetworkCore
 final class NFTablesBackend: ProxyBackend {
   private let firewall: ServiceFirewall
 
-  init(_ network: NodeNetwork) throws(ProxyFailure) {
+  init(_ network: NodeNetworkSettings) throws(ProxyFailure) {
     firewall = try ServiceFirewall(network, mode: .nftables)
   }
 
-  static func remove(_ family: IPFamily) throws(ProxyFailure) {
-    try ServiceFirewall.remove(family, mode: .nftables)
+  static func removeKernelState(_ family: IPFamily) throws(ProxyFailure) {
+    try ServiceFirewall.removeTable(family, mode: .nftables)
   }
 
   func synchronize(
@@ -19,7 +19,7 @@ final class NFTablesBackend: ProxyBackend {
     try firewall.synchronize(with: table)
   }
 
-  func apply(_ changes: [TableChange], now: Instant) throws(ProxyFailure) {
+  func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
     try firewall.apply(changes)
   }
 

@@ -7,12 +7,12 @@ final class ServiceFirewall {
   private var plan: NFTablesPlan
   private var writer: NFTableWriter
 
-  init(_ network: NodeNetwork, mode: ProxyMode) throws(ProxyFailure) {
+  init(_ network: NodeNetworkSettings, mode: ProxyMode) throws(ProxyFailure) {
     plan = NFTablesPlan(network, mode: mode)
     writer = try Self.makeWriter(network.family, for: mode)
   }
 
-  static func remove(_ family: IPFamily, mode: ProxyMode) throws(ProxyFailure) {
+  static func removeTable(_ family: IPFamily, mode: ProxyMode) throws(ProxyFailure) {
     var writer = try makeWriter(family, for: mode)
     try withProxyFailure(to: "remove the nftables table \(writer.name)") {
       try writer.removeTable()
@@ -20,13 +20,13 @@ final class ServiceFirewall {
   }
 
   func synchronize(with table: [Frontend: VirtualService]) throws(ProxyFailure) -> Int {
-    let elements = plan.load(table)
+    let elements = plan.loadTable(table)
     return try withProxyFailure(to: "write the nftables table \(writer.name)") {
       try writer.synchronize(plan.layout, elements: elements)
     }
   }
 
-  func apply(_ changes: [TableChange]) throws(ProxyFailure) {
+  func apply(_ changes: [ServiceTableChange]) throws(ProxyFailure) {
     try withProxyFailure(to: "update the nftables table \(writer.name)") {
       _ = try writer.commit(plan.apply(changes))
     }

@@ -6,10 +6,10 @@ import NodeNetworkCore
 extension ConntrackSetting {
   /// Writes the settings to the kernel. Services work without them, so failures are only logged.
   static func applyAll(logger: Logger) {
-    for setting in all(processorCount: Machine.processorCount) {
+    for setting in defaultSettings(processorCount: Machine.processorCount) {
       do throws(Errno) {
         guard let current = Int(try Files.read(setting.path).text.dropLast()),
-          setting.replaces(current)
+          setting.shouldReplace(current)
         else { continue }
         try Files.open(setting.path, .write).write(Bytes("\(setting.value)"))
         logger.info("set a conntrack sysctl", ["name": setting.name, "value": setting.value])

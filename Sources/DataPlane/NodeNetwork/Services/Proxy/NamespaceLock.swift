@@ -4,7 +4,7 @@ import Linux
 /// other's changes as drift.
 ///
 /// It locks the namespace file, so it needs no directory and is released when its holder exits.
-struct NamespaceLock: ~Copyable {
+struct NetworkNamespaceLock: ~Copyable {
   private let file: FileDescriptor
 
   private static let path = "/proc/thread-self/ns/net"

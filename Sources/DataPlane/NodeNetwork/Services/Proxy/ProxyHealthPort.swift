@@ -12,7 +12,7 @@ public final class ProxyHealthPort {
   private let proxy: ProxyProcess
   private let loop: EventLoop
   private let logger: Logger
-  private var port: PlainHTTPPort?
+  private var port: PlainHTTPServer?
   private var retry: LoopTimer?
 
   /// Listens on `address`. Services work without this port, so a failure is logged and retried.
@@ -28,7 +28,7 @@ public final class ProxyHealthPort {
 
   private func listen(isFirstAttempt: Bool) {
     do {
-      port = try PlainHTTPPort(
+      port = try PlainHTTPServer(
         on: address, limits: HealthCheckPorts.limits, loop: loop, logger: logger
       ) { [proxy] in Self.respond(to: $0, for: proxy) }
     } catch {
@@ -42,17 +42,17 @@ public final class ProxyHealthPort {
   }
 
   private static func respond(to request: HTTPRequest, for proxy: ProxyProcess)
-    -> PlainHTTPPort.Page
+    -> PlainHTTPServer.Response
   {
     guard request.path == "/healthz" || request.path == "/livez" else {
-      return PlainHTTPPort.Page(.notFound, ["content-type": "text/plain"], "404 page not found\n")
+      return PlainHTTPServer.Response(.notFound, ["content-type": "text/plain"], "404 page not found\n")
     }
     let isHealthy = proxy.isForwarding
     let body: JSONValue = [
       "lastUpdated": .string(proxy.lastWriteTime.rfc3339),
       "currentTime": .string(Machine.wallTime().rfc3339), "healthy": .bool(isHealthy),
     ]
-    return PlainHTTPPort.Page(
+    return PlainHTTPServer.Response(
       isHealthy ? .ok : .serviceUnavailable, ["content-type": "application/json"], body.text())
   }
 }

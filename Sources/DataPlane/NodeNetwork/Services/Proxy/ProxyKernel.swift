@@ -9,11 +9,11 @@ public import NodeNetworkCore
 /// Rules are written before routes and removed after them. IPVS needs a route that makes the
 /// Service CIDR local, and without the rules that route would expose the host's ports on every
 /// cluster IP.
-public final class ProxyKernel {
+public final class ProxyKernelWriter {
   let mode: ProxyMode
-  private let lock: NamespaceLock
+  private let lock: NetworkNamespaceLock
   /// One stack for each IP family. IPv4 is first, because it creates the tunnel that both use.
-  private var stacks: [Stack]
+  private var stacks: [IPFamilyState]
   private let settings: ProxySettings
   /// The socket stays open, because closing it blocks until nftables has freed deleted objects.
   private var conntrack: NetlinkSocket
@@ -21,13 +21,13 @@ public final class ProxyKernel {
   private var mayHaveStaleRules = true
 
   /// The routes and the backend of one IP family.
-  private struct Stack {
-    let network: NodeNetwork
+  private struct IPFamilyState {
+    let network: NodeNetworkSettings
     var family: IPFamily { network.family }
     let routes: ClusterRoutes
     let backend: any ProxyBackend
 
-    init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
+    init(_ network: NodeNetworkSettings, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
       self.network = network
       routes = try ClusterRoutes(network, mode: mode, settings)
       switch mode {
@@ -38,7 +38,7 @@ public final class ProxyKernel {
 
     /// Writes the Services of this family, and returns the number of differences found in the
     /// kernel.
-    func write(_ services: KernelUpdate.Services, now: Instant) throws(ProxyFailure) -> Int {
+    func write(_ services: KernelUpdate.ServiceUpdate, now: Instant) throws(ProxyFailure) -> Int {
       switch services {
       case .apply(let changes):
         try backend.apply(changes.filter { $0.frontend.family == family }, now: now)
@@ -52,17 +52,17 @@ public final class ProxyKernel {
   }
 
   init(_ settings: ProxySettings) throws(ProxyFailure) {
-    if settings.routesPods, let failure = Self.missingSupport(for: settings.overlay) {
+    if settings.routesPods, let failure = Self.checkKernelSupport(for: settings.overlay) {
       throw failure
     }
     wireGuard = try withProxyFailure(to: "open a WireGuard netlink socket") {
       settings.overlay == .wireguard ? try WireGuardSocket() : nil
     }
-    lock = try NamespaceLock()
+    lock = try NetworkNamespaceLock()
     let mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
     (self.mode, self.settings) = (mode, settings)
     stacks = try settings.networks.map { network throws(ProxyFailure) in
-      try Stack(network, mode: mode, settings)
+      try IPFamilyState(network, mode: mode, settings)
     }
     conntrack = try withProxyFailure(to: "open a netfilter socket") {
       try NetlinkSocket(.netfilter)
@@ -75,14 +75,14 @@ public final class ProxyKernel {
   var wireGuardKey: WireGuardKey? { wireGuard?.publicKey }
 
   /// Loads the overlay's kernel module. Returns an error if the kernel does not have the module.
-  public static func missingSupport(for overlay: OverlayMode) -> ProxyFailure? {
+  public static func checkKernelSupport(for overlay: OverlayMode) -> ProxyFailure? {
     do throws(Errno) {
       switch overlay {
       case .hostRoutes, .vxlan: break
       case .wireguard: _ = try WireGuardSocket()
       case .ipip:
         var socket = try NetlinkSocket(.route)
-        try socket.perform([Tunnel.ipipProbe])
+        try socket.sendRequests([Tunnel.ipipProbe])
       }
       return nil
     } catch {
@@ -96,18 +96,18 @@ public final class ProxyKernel {
 
   /// Removes all state that proxies of either mode have left in this namespace. No proxy may be
   /// running.
-  public static func remove() throws(ProxyFailure) {
-    let lock = try NamespaceLock()
-    for family in IPStack.families { try remove(family, except: nil) }
+  public static func removeAllKernelState() throws(ProxyFailure) {
+    let lock = try NetworkNamespaceLock()
+    for family in IPStack.families { try removeKernelState(family, except: nil) }
     _ = consume lock
   }
 
-  func apply(_ update: KernelUpdate, now: Instant) throws(ProxyFailure) -> KernelOutcome {
+  func apply(_ update: KernelUpdate, now: Instant) throws(ProxyFailure) -> KernelUpdateResult {
     for (index, network) in zip(stacks.indices, update.networks)
     where stacks[index].network != network {
-      stacks[index] = try Stack(network, mode: mode, settings)
+      stacks[index] = try IPFamilyState(network, mode: mode, settings)
     }
-    var outcome = KernelOutcome()
+    var outcome = KernelUpdateResult()
     for stack in stacks {
       outcome.differences += try stack.write(update.services, now: now)
       if let nodes = update.nodes {
@@ -124,7 +124,7 @@ public final class ProxyKernel {
     if case .check = update.services, outcome.differences == 0 { return outcome }
     do throws(Errno) {
       if let staleFlows = update.staleFlows {
-        for stack in stacks { try delete(staleFlows, of: stack.family) }
+        for stack in stacks { try deleteConntrackEntries(staleFlows, of: stack.family) }
       }
     } catch {
       // A kernel without nf_conntrack_netlink still forwards all other traffic.
@@ -137,26 +137,26 @@ public final class ProxyKernel {
   private func removeStaleRules() throws(ProxyFailure) {
     guard mayHaveStaleRules else { return }
     for family in IPStack.families {
-      try Self.remove(family, except: stacks.contains { $0.family == family } ? mode : nil)
+      try Self.removeKernelState(family, except: stacks.contains { $0.family == family } ? mode : nil)
     }
     mayHaveStaleRules = false
   }
 
-  private static func remove(_ family: IPFamily, except mode: ProxyMode?) throws(ProxyFailure) {
-    if mode == nil { try ClusterRoutes.remove(family) }
-    if mode != .ipvs { try IPVSBackend.remove(family) }
-    if mode != .nftables { try NFTablesBackend.remove(family) }
+  private static func removeKernelState(_ family: IPFamily, except mode: ProxyMode?) throws(ProxyFailure) {
+    if mode == nil { try ClusterRoutes.removeRoutesAndTunnels(family) }
+    if mode != .ipvs { try IPVSBackend.removeKernelState(family) }
+    if mode != .nftables { try NFTablesBackend.removeKernelState(family) }
   }
 
-  private func delete(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {
-    let flows = try conntrack.dump(TrackedFlow.list(of: .udp, family: family)) {
-      message -> TrackedFlow? in
-      guard let flow = try TrackedFlow(message), flow.transport == IPProtocol.udp.rawValue
+  private func deleteConntrackEntries(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {
+    let flows = try conntrack.dump(ConntrackEntry.listRequest(of: .udp, family: family)) {
+      message -> ConntrackEntry? in
+      guard let flow = try ConntrackEntry(message), flow.transport == IPProtocol.udp.rawValue
       else { return nil }
       return stale.contains(flowTo: flow.destination, responder: flow.replySource) ? flow : nil
     }
     var deletions = NetlinkBatch()
     for flow in flows { deletions.add(flow.deletion) }
-    try conntrack.perform(deletions, ignoring: [.notFound])
+    try conntrack.sendBatch(deletions, ignoring: [.notFound])
   }
 }

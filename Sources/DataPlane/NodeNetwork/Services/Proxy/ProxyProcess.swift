@@ -16,16 +16,16 @@ import StoreClient
 public final class ProxyProcess {
   private let loop: EventLoop
   private let logger: Logger
-  private let kernel: ProxyKernel
+  private let kernel: ProxyKernelWriter
   private let host: CoreHost<ProxyCore>
   private let metrics: ProxyMetrics
-  private let caller: StoreCaller?
-  private let balancer: BalancerProcess
+  private let caller: StoreEffectExecutor?
+  private let balancer: LoadBalancerNodeComponent
   private let feed: NetworkFeed
   private let ingress: IngressServer?
   private let bgp: BGPSpeaker?
   private let keyPublisher: WireGuardKeyPublisher?
-  private var addresses: HostAddresses?
+  private var addresses: HostAddressMonitor?
   private var onStopped: (() -> Void)?
   private var hasTunedConntrack = false
   /// When the kernel last accepted the rules.
@@ -37,16 +37,16 @@ public final class ProxyProcess {
   ) throws {
     self.loop = loop
     self.logger = logger
-    kernel = try ProxyKernel(settings)
+    kernel = try ProxyKernelWriter(settings)
     metrics = ProxyMetrics(mode: kernel.mode.rawValue)
     let client: StoreClient? = if case .store(let client) = origin { client } else { nil }
     let configuration = ProxyCore.Configuration(
       node: settings.node, networks: settings.networks, mode: kernel.mode,
       syncPeriod: settings.syncPeriod, hasStore: client != nil)
-    let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
+    let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomUInt64()), on: loop)
     self.host = host
     host.core.crashContext.reportCrashes()
-    caller = client.map { StoreCaller(client: $0, logger: logger) { host.enqueue(.store($0)) } }
+    caller = client.map { StoreEffectExecutor(client: $0, logger: logger) { host.enqueue(.store($0)) } }
     ingress = try client.map {
       try IngressServer(
         node: settings.node,
@@ -56,11 +56,11 @@ public final class ProxyProcess {
         host.enqueue(.ingressApplied(revision: $0))
       }
     }
-    balancer = BalancerProcess(node: settings.node, client: client, loop: loop, logger: logger) {
+    balancer = LoadBalancerNodeComponent(node: settings.node, client: client, loop: loop, logger: logger) {
       host.core.notReadyReason == nil
     }
     // An earlier proxy may have left BIRD running.
-    if !settings.bgp.isEnabled { try BGPSpeaker.remove() }
+    if !settings.bgp.isEnabled { try BGPSpeaker.stopAndRemoveFiles() }
     let bgp = settings.bgp.isEnabled ? try BGPSpeaker(settings, loop: loop) : nil
     bgp?.onFamiliesChange = balancer.setBGPFamilies
     let keyPublisher =
@@ -68,7 +68,7 @@ public final class ProxyProcess {
       ? client.map { WireGuardKeyPublisher(node: settings.node, client: $0, logger: logger) } : nil
     (self.bgp, self.keyPublisher) = (bgp, keyPublisher)
     let cache = try settings.dataDirectory.map { directory in
-      try ServiceCache(in: directory, settings, loop: loop, logger: logger) {
+      try ServiceDiskCache(in: directory, settings, loop: loop, logger: logger) {
         host.enqueue(.cached($0))
       }
     }
@@ -81,8 +81,8 @@ public final class ProxyProcess {
     }
     host.setEffectHandler { [weak self] in self?.perform($0) }
     if ingress != nil { host.enqueue(.ingressApplied(revision: 0)) }
-    addresses = try HostAddresses(loop: loop) { [weak self] in self?.readAddresses() }
-    host.enqueue(.hostAddresses(try HostAddresses.read()))
+    addresses = try HostAddressMonitor(loop: loop) { [weak self] in self?.readHostAddresses() }
+    host.enqueue(.hostAddresses(try HostAddressMonitor.readAddresses()))
   }
 
   public var mode: ProxyMode { kernel.mode }
@@ -113,29 +113,29 @@ public final class ProxyProcess {
     host.enqueue(.stop)
   }
 
-  private func readAddresses() {
+  private func readHostAddresses() {
     do {
-      host.enqueue(.hostAddresses(try HostAddresses.read()))
+      host.enqueue(.hostAddresses(try HostAddressMonitor.readAddresses()))
     } catch {
       logger.warn(
         "failed to read the host's addresses; node ports keep using the previous addresses",
         ["error": error])
-      _ = loop.schedule(after: .seconds(5)) { [weak self] in self?.readAddresses() }
+      _ = loop.schedule(after: .seconds(5)) { [weak self] in self?.readHostAddresses() }
     }
   }
 
   private func perform(_ effect: ProxyCore.Effect) {
     switch effect {
-    case .write(let update): write(update)
+    case .write(let update): applyKernelUpdate(update)
     case .revisionApplied(let revision):
       // The writer of a records file waits for this line. With a store, it would flood the log.
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)
       balancer.startAnnouncing()
-      bgp?.advertise()
+      bgp?.advertiseRoutes()
     case .store(let effect): caller?.perform(effect)
-    case .wake(let due): host.wake(at: due)
+    case .wake(let due): host.scheduleTick(at: due)
     case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     case .stopped:
       host.close()
@@ -144,7 +144,7 @@ public final class ProxyProcess {
     }
   }
 
-  private func write(_ update: KernelUpdate) {
+  private func applyKernelUpdate(_ update: KernelUpdate) {
     let startTime = Machine.now()
     do {
       var outcome = try kernel.apply(update, now: startTime)

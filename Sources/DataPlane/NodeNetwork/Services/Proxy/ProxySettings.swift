@@ -5,7 +5,7 @@ public import NodeNetworkCore
 public struct ProxySettings: Sendable {
   public var node: String
   /// One network for each enabled IP family, IPv4 first.
-  public var networks: [NodeNetwork]
+  public var networks: [NodeNetworkSettings]
   /// The proxy mode. Nil selects IPVS if the kernel supports it, and nftables otherwise.
   public var mode: ProxyMode?
   public var scheduler = IPVSScheduler.wrr
@@ -22,7 +22,7 @@ public struct ProxySettings: Sendable {
   /// Returns the node's pods by UID. It may block.
   public typealias PodReader = @Sendable (_ withListeningPorts: Bool) -> [String: LocalPod]
 
-  public init(node: String, networks: [NodeNetwork]) {
+  public init(node: String, networks: [NodeNetworkSettings]) {
     self.node = node
     self.networks = networks
   }

@@ -5,14 +5,14 @@ import NodeNetworkCore
 
 /// The proxy's disk cache. It saves the store's records, and provides them if the store is
 /// unavailable when the proxy starts. All file access runs on a worker thread.
-final class ServiceCache {
+final class ServiceDiskCache {
   private let path: String
   private let readPods: ProxySettings.PodReader
   private let bootID: String
   private let loop: EventLoop
   private let worker: WorkerPool
   private let logger: Logger
-  private let deliver: (NetworkBatch) -> Void
+  private let deliver: (NetworkChangeBatch) -> Void
   private var writer: ServiceCacheWriter
   /// Set while the proxy uses the cached records.
   private var cached: CachedServices?
@@ -30,29 +30,29 @@ final class ServiceCache {
 
   init(
     in directory: String, _ settings: ProxySettings, loop: EventLoop, logger: Logger,
-    deliver: @escaping (NetworkBatch) -> Void
+    deliver: @escaping (NetworkChangeBatch) -> Void
   ) throws(Errno) {
     path = directory + "/services"
     (readPods, self.loop, self.logger, self.deliver) = (settings.readPods, loop, logger, deliver)
     bootID = try Machine.bootID()
     worker = try WorkerPool(threads: 1)
     writer = ServiceCacheWriter(node: settings.node, boot: bootID)
-    loop.schedule(after: Self.storeTimeout) { [weak self] in self?.load() }
+    loop.schedule(after: Self.storeTimeout) { [weak self] in self?.loadFromDisk() }
   }
 
   /// Saves a batch from the store, and returns the batch that the proxy must apply.
-  func save(_ batch: NetworkBatch) -> NetworkBatch {
+  func save(_ batch: NetworkChangeBatch) -> NetworkChangeBatch {
     hasListed = true
     writer.apply(batch)
     // Defer the disk write, so that the kernel is updated first.
-    loop.schedule(after: .zero) { [weak self] in self?.write() }
+    loop.schedule(after: .zero) { [weak self] in self?.readPodsAndWriteChanges() }
     guard var cached = cached.take() else { return batch }
-    return cached.replace(with: batch)
+    return cached.replaceCachedRecords(with: batch)
   }
 
   // MARK: - Loading
 
-  private func load() {
+  private func loadFromDisk() {
     guard !hasListed else { return }
     loop.offload(to: worker) { [path, bootID] in
       Result { () throws(Errno) in CachedServices(decoding: try Files.read(path), boot: bootID) }
@@ -81,7 +81,7 @@ final class ServiceCache {
     } completion: { [self] pods in
       guard cached != nil else { return }
       let hasChanged = exchange(&cachedPods, with: pods) != pods
-      if hasChanged, let batch = cached?.batch(for: pods) { deliver(batch) }
+      if hasChanged, let batch = cached?.takeBatch(for: pods) { deliver(batch) }
       let next = hasChanged ? 1 : min(seconds + 1, Self.pollSecondsMax)
       loop.schedule(after: .seconds(next)) { [weak self] in self?.pollPods(everySeconds: next) }
     }
@@ -89,7 +89,7 @@ final class ServiceCache {
 
   // MARK: - Saving
 
-  private func write() {
+  private func readPodsAndWriteChanges() {
     guard !isWriting else { return }
     guard writer.beginReadingPods() else { return writeChanges() }
     isWriting = true
@@ -106,12 +106,12 @@ final class ServiceCache {
     isWriting = next != nil
     guard let next else { return }
     loop.offload(to: worker) { [path] in
-      ServiceCache.perform(next, at: path)
+      ServiceDiskCache.perform(next, at: path)
     } completion: { [self] failure in
       guard let failure else {
         (isWriting, lastFailure) = (false, nil)
         scheduleSync()
-        return write()
+        return readPodsAndWriteChanges()
       }
       if exchange(&lastFailure, with: failure) != failure {
         logger.warn("failed to write the disk cache of Services", ["path": path, "error": failure])
@@ -119,7 +119,7 @@ final class ServiceCache {
       writer.writeFailed()
       loop.schedule(after: Self.syncDelay) { [weak self] in
         self?.isWriting = false
-        self?.write()
+        self?.readPodsAndWriteChanges()
       }
     }
   }

@@ -10,8 +10,8 @@ final class ClusterRoutes {
   /// One message for each node whose pods had no route after the last `synchronize`.
   private(set) var problems: [String] = []
   /// The nodes that the last `synchronize` added routes to.
-  private(set) var peers: [Peer] = []
-  private let network: NodeNetwork
+  private(set) var peers: [PeerNode] = []
+  private let network: NodeNetworkSettings
   private let mode: ProxyMode
   /// Nil if a CNI plugin routes between the nodes' pods.
   private let overlay: OverlayMode?
@@ -21,7 +21,7 @@ final class ClusterRoutes {
 
   /// Throws if the configured addresses conflict with each other or with this host. Changes nothing
   /// in the kernel.
-  init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
+  init(_ network: NodeNetworkSettings, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
     self.network = network
     self.mode = mode
     overlay = settings.routesPods ? settings.overlay : nil
@@ -29,7 +29,7 @@ final class ClusterRoutes {
       settings.overlay == .hostRoutes
       && settings.bgp.peers.contains { $0.address.family == network.family }
     kernel = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
-    try checkAddresses()
+    try checkNodeAddresses()
   }
 
   /// Updates the routes that differ from the plan, and returns the number of differences.
@@ -50,7 +50,7 @@ final class ClusterRoutes {
       let tunnel = try device.flatMap { try kernel.link(named: $0)?.index }
       // Host routes must never replace a missing tunnel.
       guard device == nil || tunnel != nil else { throw Errno.noDevice }
-      return RoutePlan.Host(
+      return RoutePlan.HostState(
         entries: try kernel.managedEntries(family, tunnelIndex: overlay == .vxlan ? tunnel : nil),
         addresses: Set(try kernel.addresses(family).map(\.address)), tunnelIndex: tunnel,
         overlay: overlay ?? .hostRoutes)
@@ -65,13 +65,13 @@ final class ClusterRoutes {
     let plan = RoutePlan(network, mode: mode, nodes: overlay == nil ? nil : nodes, host: host)
     try withProxyFailure(to: "remove stale routes") { try kernel.delete(plan.deletions) }
     (peers, problems) = (plan.peers, plan.problems)
-    for addition in plan.additions where try add(addition) { differences += 1 }
+    for addition in plan.additions where try addRoutingEntry(addition) { differences += 1 }
     return differences + plan.deletions.count
   }
 
   /// Removes all routes and tunnels that a proxy created. IP forwarding stays enabled, because
   /// other programs may need it.
-  static func remove(_ family: IPFamily) throws(ProxyFailure) {
+  static func removeRoutesAndTunnels(_ family: IPFamily) throws(ProxyFailure) {
     try withProxyFailure(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
       if family == .v4 { _ = try kernel.deleteTunnels(except: nil) }
@@ -80,8 +80,8 @@ final class ClusterRoutes {
     }
   }
 
-  private func checkAddresses() throws(ProxyFailure) {
-    guard try HostAddresses.read().contains(network.nodeAddress) else {
+  private func checkNodeAddresses() throws(ProxyFailure) {
+    guard try HostAddressMonitor.readAddresses().contains(network.nodeAddress) else {
       throw ProxyFailure(
         "--node-ip \(network.nodeAddress): expected an address of this host other than loopback")
     }
@@ -90,7 +90,7 @@ final class ClusterRoutes {
       try kernel.attachedNetworks(network.family)
     }
     .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
-    let ranges = RangePlan(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
+    let ranges = ClusterIPRanges(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
     if let violation = ranges.overlapError(hostNetworks: hostNetworks) {
       throw ProxyFailure(
         "\(violation): choose another range (--cluster-cidr for pods, --service-cidr for Services)")
@@ -107,21 +107,21 @@ final class ClusterRoutes {
     let name = desired.name
     if let existing = try kernel.link(named: name) {
       if desired.matches(existing) { return hasDeleted }
-      try kernel.perform([NetworkLink.delete(named: name)])
+      try kernel.sendRequests([NetworkLink.deleteRequest(named: name)])
     }
-    try kernel.perform([desired.addition])
+    try kernel.sendRequests([desired.addition])
     // A request to another node's port bypasses the tunnel, but the pod responds through it.
     try Files.open("/proc/sys/net/ipv4/conf/\(name)/rp_filter", .write).write("2")
-    let link = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init)
-    try kernel.perform(desired.completion(index: link.index))
+    let link = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
+    try kernel.sendRequests(desired.setupMessages(index: link.index))
     return true
   }
 
   /// Returns whether the kernel accepted the entry. A failure for one node must not block the
   /// others.
-  private func add(_ addition: RoutePlan.Addition) throws(ProxyFailure) -> Bool {
+  private func addRoutingEntry(_ addition: RoutePlan.EntryAddition) throws(ProxyFailure) -> Bool {
     do {
-      try kernel.perform([addition.entry.addition])
+      try kernel.sendRequests([addition.entry.addition])
       return true
     } catch {
       // The kernel was built without policy routing.
@@ -144,7 +144,7 @@ extension NetlinkSocket {
     var hasDeleted = false
     for name in OverlayMode.allCases.filter({ $0 != retained }).compactMap(\.deviceName)
     where try link(named: name) != nil {
-      try perform([NetworkLink.delete(named: name)])
+      try sendRequests([NetworkLink.deleteRequest(named: name)])
       hasDeleted = true
     }
     return hasDeleted
@@ -155,9 +155,9 @@ extension NetlinkSocket {
   {
     var neighbours: [Neighbour] = []
     for table in Tunnel.neighbourTables(for: family) where tunnelIndex != nil {
-      neighbours += try dump(Neighbour.list(table), Neighbour.init)
+      neighbours += try dump(Neighbour.listRequest(table), Neighbour.init)
     }
-    return RoutingEntry.managed(
+    return RoutingEntry.managedEntries(
       routes: try routes(family), rules: try rules(family),
       neighbours: neighbours, tunnelIndex: tunnelIndex)
   }
@@ -165,6 +165,6 @@ extension NetlinkSocket {
   fileprivate mutating func delete(_ entries: [RoutingEntry]) throws(Errno) {
     var batch = NetlinkBatch()
     for entry in entries { batch.add(entry.deletion) }
-    try perform(batch, ignoring: [.noProcess, .notFound])
+    try sendBatch(batch, ignoring: [.noProcess, .notFound])
   }
 }

@@ -4,7 +4,7 @@ import Linux
 import Netlink
 
 /// Reports when the host's addresses, on which node ports are served, may have changed.
-final class HostAddresses: EventSource {
+final class HostAddressMonitor: EventSource {
   private let loop: EventLoop
   private let notifications: NetlinkSocket
   private let onChange: () -> Void
@@ -24,7 +24,7 @@ final class HostAddresses: EventSource {
   }
 
   /// Returns the host's addresses, excluding loopback addresses and the address of each pod's link.
-  static func read() throws(ProxyFailure) -> Set<IPAddress> {
+  static func readAddresses() throws(ProxyFailure) -> Set<IPAddress> {
     try withProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
       let all = try IPStack.families.flatMap { try kernel.addresses($0) }
@@ -34,7 +34,7 @@ final class HostAddresses: EventSource {
 
   func close() { loop.deregister(notifications.rawValue) }
 
-  func ready(_ readiness: Epoll.Readiness) {
+  func handleReadiness(_ readiness: Epoll.Readiness) {
     if drainNotifications() { onChange() }
   }
 

@@ -9,14 +9,14 @@ import StoreClient
 /// must continue while the proxy is stopped.
 final class WireGuardKeyPublisher {
   private let node: String
-  private let caller: StoreCaller
+  private let caller: StoreEffectExecutor
   private var stored: WireGuardKey?
   private var calls: UInt64 = 0
   private var lastCall: Instant?
 
   init(node: String, client: StoreClient, logger: Logger) {
     self.node = node
-    caller = StoreCaller(client: client, logger: logger) { event in
+    caller = StoreEffectExecutor(client: client, logger: logger) { event in
       guard case .completed(_, .rejected(let status)) = event else { return }
       logger.warn(
         "the store rejected this node's WireGuard public key; check the store role \"node\"",
@@ -24,7 +24,7 @@ final class WireGuardKeyPublisher {
     }
   }
 
-  func apply(_ batch: NetworkBatch) {
+  func apply(_ batch: NetworkChangeBatch) {
     if let keys = batch.wireGuardKeys { stored = keys[node] }
   }
 

@@ -13,46 +13,46 @@ final class WireGuardSocket {
   private(set) var publicKey: WireGuardKey?
   /// One message for each node that the last `synchronize` left without a peer.
   private(set) var problems: [String] = []
-  private let family: WireGuardFamily
+  private let family: WireGuardNetlinkFamily
   private var socket: NetlinkSocket
 
   /// Loads the kernel module. Fails with `Errno.notFound` if there is none.
   init() throws(Errno) {
     var socket = try NetlinkSocket(.generic)
-    family = try socket.reply(to: WireGuardFamily.find, WireGuardFamily.init)
+    family = try socket.reply(to: WireGuardNetlinkFamily.find, WireGuardNetlinkFamily.init)
     self.socket = socket
   }
 
   /// Updates the device settings and peers that differ, and returns the number of differences.
-  func synchronize(peers: [Peer], keys: [String: WireGuardKey]) throws(ProxyFailure) -> Int {
-    var device = try read()
+  func synchronize(peers: [PeerNode], keys: [String: WireGuardKey]) throws(ProxyFailure) -> Int {
+    var device = try readDevice()
     var differences = 0
     if device.publicKey == nil {
       try withProxyFailure(to: "set the WireGuard private key") {
-        try socket.perform([family.set(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))])
+        try socket.sendRequests([family.makeSetRequest(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))])
       }
-      device = try read()
+      device = try readDevice()
       differences += 1
     }
     let port = OverlayMode.wireGuardPort
     if device.port != port {
       try withProxyFailure(to: "listen on UDP port \(port) for WireGuard") {
-        try socket.perform([family.set(port: port)])
+        try socket.sendRequests([family.makeSetRequest(port: port)])
       }
       differences += 1
     }
     let plan = WireGuardPlan(peers: peers, keys: keys, device: device)
     try withProxyFailure(to: "configure the WireGuard peers") {
-      for change in plan.changes { try socket.perform([family.request(for: change)]) }
+      for change in plan.changes { try socket.sendRequests([family.request(for: change)]) }
     }
     (publicKey, problems) = (device.publicKey, plan.problems)
     return differences + plan.changes.count
   }
 
-  private func read() throws(ProxyFailure) -> WireGuardDevice {
+  private func readDevice() throws(ProxyFailure) -> WireGuardDevice {
     try withProxyFailure(to: "read the WireGuard device") {
       let messages: [NetlinkMessage] = try socket.dump(family.getDevice) { $0 }
-      return try WireGuardFamily.device(in: messages)
+      return try WireGuardNetlinkFamily.parseDevice(in: messages)
     }
   }
 }

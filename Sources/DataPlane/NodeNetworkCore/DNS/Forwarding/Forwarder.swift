@@ -10,13 +10,13 @@ struct Forwarder {
   /// The servers of the stub domains, the longest domain first.
   private var stubs: [(domain: DomainName, upstreams: UpstreamServers)] = []
   private let seed: UInt64
-  private var pendingLookups: [Lookup: PendingLookup] = [:]
+  private var pendingLookups: [DNSLookup: PendingLookup] = [:]
   private var waitingClients = Multiset<IPAddress>()
   private var waitingOwners = Multiset<String>()
 
   private struct PendingLookup {
     var untried: ArraySlice<String>
-    var requests: [NameRequest]
+    var requests: [DNSRequest]
   }
 
   enum Limits {
@@ -60,7 +60,7 @@ struct Forwarder {
     return body(&stubs[index].upstreams)
   }
 
-  func hasCapacity(for request: NameRequest) -> Bool {
+  func hasCapacity(for request: DNSRequest) -> Bool {
     let factor = waitingOwners.count(of: request.client.owner) < Limits.reservedRequests ? 2 : 1
     return waitingClients.count(of: request.client.endpoint.address) < Limits.requestsPerClient
       && waitingClients.total < Limits.requests * factor
@@ -69,13 +69,13 @@ struct Forwarder {
   }
 
   /// Queues a request until its lookup completes. Returns false if there is no upstream server.
-  mutating func forward(_ request: NameRequest, at now: Instant, into effects: inout [Effect])
+  mutating func forward(_ request: DNSRequest, at now: Instant, into effects: inout [Effect])
     -> Bool
   {
     let lookup = request.lookup
     if pendingLookups[lookup] == nil {
-      var untried = withUpstreams(for: lookup.question.name) { $0.order(at: now) }
-      guard let attempt = Self.attempt(lookup, &untried) else { return false }
+      var untried = withUpstreams(for: lookup.question.name) { $0.orderedAddresses(at: now) }
+      guard let attempt = Self.nextAttempt(lookup, &untried) else { return false }
       pendingLookups[lookup] = PendingLookup(untried: untried, requests: [])
       effects.append(.forward(attempt))
     }
@@ -87,17 +87,17 @@ struct Forwarder {
 
   /// Records the outcome of an attempt. If the lookup is complete, returns the answer and the
   /// waiting requests.
-  mutating func finish(
+  mutating func finishAttempt(
     _ attempt: UpstreamAttempt, _ outcome: UpstreamAttempt.Outcome, at now: Instant,
     into effects: inout [Effect]
-  ) -> (answer: Answer, requests: [NameRequest])? {
+  ) -> (answer: Answer, requests: [DNSRequest])? {
     guard var pending = pendingLookups.removeValue(forKey: attempt.lookup) else { return nil }
     var answer = Answer(.serverFailure)
     switch outcome {
     case .answered(let received): if received.isConclusive { answer = received }
-    case .failed(let reason): probe(after: attempt, because: reason, at: now, into: &effects)
+    case .failed(let reason): sendLoopProbe(after: attempt, because: reason, at: now, into: &effects)
     }
-    if !answer.isConclusive, let next = Self.attempt(attempt.lookup, &pending.untried) {
+    if !answer.isConclusive, let next = Self.nextAttempt(attempt.lookup, &pending.untried) {
       pendingLookups[attempt.lookup] = pending
       effects.append(.forward(next))
       return nil
@@ -120,7 +120,7 @@ struct Forwarder {
     return true
   }
 
-  private mutating func probe(
+  private mutating func sendLoopProbe(
     after attempt: UpstreamAttempt, because reason: String, at now: Instant,
     into effects: inout [Effect]
   ) {
@@ -133,13 +133,13 @@ struct Forwarder {
     effects.append(
       .log(
         LogMessage(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
-    let lookup = Lookup(question: question)
+    let lookup = DNSLookup(question: question)
     effects.append(
       .forward(UpstreamAttempt(lookup: lookup, upstream: upstream, timeout: Limits.timeout)))
   }
 
-  private static func attempt(
-    _ lookup: Lookup, _ untried: inout ArraySlice<String>
+  private static func nextAttempt(
+    _ lookup: DNSLookup, _ untried: inout ArraySlice<String>
   ) -> UpstreamAttempt? {
     guard let upstream = untried.popFirst() else { return nil }
     let timeout = untried.isEmpty ? Limits.lastAttemptTimeout : Limits.timeout

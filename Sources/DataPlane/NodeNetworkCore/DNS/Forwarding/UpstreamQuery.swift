@@ -2,7 +2,7 @@ public import Base
 public import DNS
 
 /// A DNS question together with the query flags that can change its answer.
-public struct Lookup: Hashable, Sendable {
+public struct DNSLookup: Hashable, Sendable {
   var question: Question
   var wantsSignatures = false
   var disablesChecking = false
@@ -24,7 +24,7 @@ public struct UpstreamQuery: Sendable {
   }
 
   /// `id` must be unpredictable.
-  public init(_ lookup: Lookup, id: UInt16) {
+  public init(_ lookup: DNSLookup, id: UInt16) {
     query = DNSMessage(id: id, flags: .recursionDesired, question: lookup.question)
     query.edns = DNSMessage.EDNS(wantsSignatures: lookup.wantsSignatures)
     if lookup.disablesChecking { query.flags.insert(.checkingDisabled) }

@@ -35,7 +35,7 @@ struct UpstreamServers {
 
   /// Returns the upstreams in configured order, with unresponsive ones last and looping ones
   /// omitted.
-  mutating func order(at now: Instant) -> ArraySlice<String> {
+  mutating func orderedAddresses(at now: Instant) -> ArraySlice<String> {
     for index in servers.indices where servers[index].fault.map({ $0.until <= now }) == true {
       servers[index].fault = nil
     }

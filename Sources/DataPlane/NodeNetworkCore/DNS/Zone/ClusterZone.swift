@@ -44,7 +44,7 @@ public struct ClusterZone: Sendable {
     guard let range = question.name.reversedRange else { return nil }
     // An empty non-terminal exists. An upstream would return NXDOMAIN, which also denies all names
     // below it.
-    let found = range.first == range.last ? pointers(of: range.first) : []
+    let found = range.first == range.last ? ptrRecords(of: range.first) : []
     guard found?.isEmpty == false || ranges.contains(where: { $0.contains(range) }) else {
       return nil
     }
@@ -95,7 +95,7 @@ public struct ClusterZone: Sendable {
     guard let name = labels.popLast() else { return index.hasServices(in: namespace) ? [] : nil }
     // Compose files have names such as `my_db`, which no Service can have.
     let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing(bytes: "_", with: "-") : name
-    if let found = names(of: ServiceName(namespace: namespace, name: label))?.records(
+    if let found = serviceDNSRecords(of: ServiceName(namespace: namespace, name: label))?.records(
       at: labels, for: type)
     {
       return found
@@ -103,21 +103,21 @@ public struct ClusterZone: Sendable {
     // For their names with dots or a leading digit, such as `api.local`, it is `x-api--local`.
     guard !labels.isEmpty || name.first?.isNumber == true else { return nil }
     let encoded = "x-" + (labels + [name]).joined(separator: "--").replacing(bytes: "_", with: "-")
-    return names(of: ServiceName(namespace: namespace, name: encoded))?.records(at: [], for: type)
+    return serviceDNSRecords(of: ServiceName(namespace: namespace, name: encoded))?.records(at: [], for: type)
   }
 
-  private func pointers(of address: IPAddress) -> [RecordData]? {
+  private func ptrRecords(of address: IPAddress) -> [RecordData]? {
     let targets = index.services(holding: address).flatMap {
-      names(of: $0)?.names(of: address) ?? []
+      serviceDNSRecords(of: $0)?.ptrTargets(of: address) ?? []
     }
     // getnameinfo uses the first name, and programs expect the pod's configured hostname.
     let ordered = targets.filter(\.isChosen) + targets.filter { !$0.isChosen }
     return ordered.isEmpty ? nil : ordered.map { .ptr($0.name) }
   }
 
-  private func names(of service: ServiceName) -> ServiceNames? {
+  private func serviceDNSRecords(of service: ServiceName) -> ServiceDNSRecords? {
     index.services[service].map {
-      ServiceNames(name: service, service: $0, index: index, domain: domain)
+      ServiceDNSRecords(name: service, service: $0, index: index, domain: domain)
     }
   }
 

@@ -27,8 +27,8 @@ public struct NetworkIndex: Sendable {
   public mutating func apply(_ changes: [NetworkChange]) {
     for change in changes {
       switch change {
-      case .service(let name, let record): set(record, of: name)
-      case .endpoints(let name, let slice, let record): set(record, of: name, slice: slice)
+      case .service(let name, let record): setService(record, of: name)
+      case .endpoints(let name, let slice, let record): setEndpoints(record, of: name, slice: slice)
       case .node(let name, let record):
         nodeAddresses.replace(nodes[name]?.addresses.first, by: record?.addresses.first)
         nodes[name] = record
@@ -57,17 +57,17 @@ public struct NetworkIndex: Sendable {
     slices[service]?.sorted { $0.key < $1.key }.map(\.value) ?? []
   }
 
-  private mutating func set(_ record: ServiceRecord?, of name: ServiceName) {
+  private mutating func setService(_ record: ServiceRecord?, of name: ServiceName) {
     let old = services[name]
     services[name] = record
     hasSynced = hasSynced || record != nil
     namespaces.replace(old == nil ? nil : name.namespace, by: record == nil ? nil : name.namespace)
-    for address in old?.clusterIPs ?? [] { release(address, from: name) }
+    for address in old?.clusterIPs ?? [] { removeAddress(address, from: name) }
     for address in record?.clusterIPs ?? [] { servicesByAddress[address, default: []].append(name) }
   }
 
-  private mutating func set(_ record: EndpointsRecord?, of name: ServiceName, slice: String) {
-    for endpoint in slices[name]?[slice]?.endpoints ?? [] { release(endpoint.address, from: name) }
+  private mutating func setEndpoints(_ record: EndpointsRecord?, of name: ServiceName, slice: String) {
+    for endpoint in slices[name]?[slice]?.endpoints ?? [] { removeAddress(endpoint.address, from: name) }
     for endpoint in record?.endpoints ?? [] {
       servicesByAddress[endpoint.address, default: []].append(name)
     }
@@ -75,7 +75,7 @@ public struct NetworkIndex: Sendable {
     if slices[name]?.isEmpty == true { slices[name] = nil }
   }
 
-  private mutating func release(_ address: Address, from name: ServiceName) {
+  private mutating func removeAddress(_ address: Address, from name: ServiceName) {
     if let index = servicesByAddress[address]?.firstIndex(of: name) {
       servicesByAddress[address]?.remove(at: index)
     }

@@ -7,7 +7,7 @@ import Objects
 ///
 /// Like CoreDNS, it adds two features on which programs rely: the Service's name has the SRV
 /// records of all ports, and endpoints have names even if the Service is not headless.
-struct ServiceNames {
+struct ServiceDNSRecords {
   let name: ServiceName
   let service: ServiceRecord
   let index: NetworkIndex
@@ -34,7 +34,7 @@ struct ServiceNames {
 
   /// Returns the targets of the PTR records of an address. `isChosen` is false for a name that is
   /// derived from the address.
-  func names(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
+  func ptrTargets(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
     guard service.externalName == nil, let serviceDomain else { return [] }
     if service.clusterIPs.contains(address) { return [(serviceDomain, true)] }
     return endpoints.filter { $0.address == address && (service.isHeadless || $0.hostname != nil) }
@@ -69,7 +69,7 @@ struct ServiceNames {
   /// its records use the endpoints' port numbers.
   private func srvRecords(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
     var remaining = Self.srvRecordsMax
-    func records(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {
+    func makeSRVRecords(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {
       choose(ports).flatMap { port -> [RecordData] in
         let selected = targets.prefix(remaining)
         remaining -= selected.count
@@ -77,9 +77,9 @@ struct ServiceNames {
       }
     }
     guard let serviceDomain else { return [] }
-    guard service.isHeadless else { return records(service.ports, at: [serviceDomain]) }
+    guard service.isHeadless else { return makeSRVRecords(service.ports, at: [serviceDomain]) }
     return index.slices(of: name).flatMap { slice in
-      records(slice.ports, at: slice.ready.compactMap { DomainName($0.label, in: serviceDomain) })
+      makeSRVRecords(slice.ports, at: slice.ready.compactMap { DomainName($0.label, in: serviceDomain) })
     }
   }
 }

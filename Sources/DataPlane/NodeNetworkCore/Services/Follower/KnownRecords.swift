@@ -10,7 +10,7 @@ public struct KnownRecords: Sendable {
 
   /// Returns deletions for the records missing from `list`, followed by its new and changed
   /// records.
-  public mutating func replace(with list: [NetworkChange]) -> [NetworkChange] {
+  public mutating func replaceRecords(with list: [NetworkChange]) -> [NetworkChange] {
     var previous = records
     records = Dictionary(minimumCapacity: list.count)
     for record in list { apply(record) }

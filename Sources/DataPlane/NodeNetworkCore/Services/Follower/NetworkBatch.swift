@@ -2,7 +2,7 @@ public import Base
 public import NetworkModel
 
 /// Changes to the network records, in order. A consumer's first batch contains all records.
-public struct NetworkBatch: Hashable, Sendable {
+public struct NetworkChangeBatch: Hashable, Sendable {
   public var changes: [NetworkChange]
   /// The store revision up to which the consumer is now in sync. For a file, its version, starting
   /// at 1.

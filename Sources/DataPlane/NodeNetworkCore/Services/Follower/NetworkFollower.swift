@@ -9,7 +9,7 @@ import Objects
 /// A broken watch is invisible to the consumer, because a relist is delivered as the equivalent
 /// changes.
 public struct NetworkFollower: Core, Sendable {
-  private var feed: PrefixFeed
+  private var feed: PrefixWatcher
   private var known = KnownRecords()
   private var balancers: [IPAddress: BalancerRecord] = [:]
   private var wireGuardKeys: [String: WireGuardKey] = [:]
@@ -22,16 +22,16 @@ public struct NetworkFollower: Core, Sendable {
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    case deliver(NetworkBatch)
+    case deliver(NetworkChangeBatch)
     case wake(Instant)
     case log(LogMessage)
   }
 
   public init(entropy: UInt64) {
-    feed = PrefixFeed(NetworkKey.prefix, entropy: entropy)
+    feed = PrefixWatcher(NetworkKey.prefix, entropy: entropy)
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     for event in events {
       switch event {
       case .start: feed.start { effects.append(.store($0)) }
@@ -50,7 +50,7 @@ public struct NetworkFollower: Core, Sendable {
       balancers = [:]
       let previousKeys = exchange(&wireGuardKeys, with: [:])
       var batch = decode(values, &effects)
-      batch.changes = known.replace(with: batch.changes)
+      batch.changes = known.replaceRecords(with: batch.changes)
       batch.balancers = balancers == previousBalancers ? nil : balancers
       batch.wireGuardKeys = wireGuardKeys == previousKeys ? nil : wireGuardKeys
       effects.append(.deliver(batch))
@@ -73,9 +73,9 @@ public struct NetworkFollower: Core, Sendable {
   }
 
   private mutating func decode(_ changes: [Informer.Change], _ effects: inout [Effect])
-    -> NetworkBatch
+    -> NetworkChangeBatch
   {
-    var batch = NetworkBatch([], revision: feed.informer.revision)
+    var batch = NetworkChangeBatch([], revision: feed.informer.revision)
     batch.changes.reserveCapacity(changes.count)
     var hasKeyChanges = false
     for change in changes {
@@ -84,7 +84,7 @@ public struct NetworkFollower: Core, Sendable {
       } else if let address = BalancerRecord.address(in: change.key) {
         balancers[address] = change.value.flatMap { BalancerRecord(value: $0.value) }
         batch.balancers = balancers
-      } else if let node = WireGuardKey.node(in: change.key) {
+      } else if let node = WireGuardKey.nodeName(in: change.key) {
         wireGuardKeys[node] = change.value.flatMap { WireGuardKey($0.value.text) }
         hasKeyChanges = true
       } else if change.value != nil, change.key.hasPrefix(DrainKey.prefix) {

@@ -9,7 +9,7 @@ public import Netlink
 ///
 ///     108:  to 203.0.113.7 ipproto tcp dport 80 lookup 108
 ///     local default dev lo table 108
-public struct ExternalPorts: Sendable {
+public struct ExternalIPRouting: Sendable {
   /// Send these before the IPVS changes, and `additions` after them. A port that is local but has
   /// no IPVS service would reach a server on the host.
   public private(set) var deletions = NetlinkBatch()
@@ -19,7 +19,7 @@ public struct ExternalPorts: Sendable {
   private static let mark: UInt8 = 108
 
   /// Plans incremental changes to a table that the kernel already has.
-  public init(_ changes: [TableChange]) {
+  public init(_ changes: [ServiceTableChange]) {
     for change in changes {
       let old = change.old.flatMap { Self.rule(for: change.frontend, $0) }
       let new = change.new.flatMap { Self.rule(for: change.frontend, $0) }
@@ -31,9 +31,9 @@ public struct ExternalPorts: Sendable {
   /// Plans the changes from the kernel's rules and routes to those that `table` needs.
   public init(
     from rules: [RoutingRule], _ routes: [NetworkRoute], to table: [Frontend: VirtualService],
-    network: NodeNetwork
+    network: NodeNetworkSettings
   ) {
-    let route = Self.route(network)
+    let route = Self.localRoute(network)
     let rows = table.filter { $0.value.kind == .externalIP }.sorted { $0.key < $1.key }
     let desired = rows.compactMap(Self.rule)
     let unchanged = Set(rules).intersection(desired)
@@ -62,7 +62,7 @@ public struct ExternalPorts: Sendable {
       .to(frontend.endpoint, frontend.transport), table: mark, priority: UInt32(mark))
   }
 
-  private static func route(_ network: NodeNetwork) -> NetworkRoute {
+  private static func localRoute(_ network: NodeNetworkSettings) -> NetworkRoute {
     var route = NetworkRoute(to: IPRange(all: network.family), linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table, route.origin) = (.local, mark, mark)
     // Otherwise, clients on the host would use the external IP as their source.

@@ -28,13 +28,13 @@ public struct IPVSPlan: Sendable {
   /// The polling interval for draining endpoints. The kernel does not report closed connections.
   private static let drainCheckInterval = Duration.seconds(1)
 
-  public init(_ network: NodeNetwork, scheduler: IPVSScheduler) {
+  public init(_ network: NodeNetworkSettings, scheduler: IPVSScheduler) {
     self.scheduler = scheduler
     serviceRange = network.serviceRange
   }
 
   /// Plans the removal of the services that a proxy created.
-  public static func removal(from services: [IPVSService]) -> [IPVSCommand] {
+  public static func removalCommands(from services: [IPVSService]) -> [IPVSCommand] {
     services.filter { $0.flags.contains(ownerFlag) }.map { .deleteService($0.key) }
   }
 
@@ -66,29 +66,29 @@ public struct IPVSPlan: Sendable {
     drains = drains.filter { found[$0.key] != nil }
     for (frontend, row) in table.sortedRows() {
       let key = frontend.key
-      planUpdate(from: found[key], to: service(key, row), &commands)
+      planUpdate(from: found[key], to: makeIPVSService(key, row), &commands)
       planUpdate(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
     }
-    scheduleCheck(now: now)
+    scheduleDrainCheck(now: now)
     return commands
   }
 
   /// Plans incremental changes to a table that the kernel already has.
-  public mutating func apply(_ changes: [TableChange], now: Instant) -> [IPVSCommand] {
+  public mutating func apply(_ changes: [ServiceTableChange], now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for change in changes {
       let key = change.frontend.key
       if let row = change.new {
         let serving = backends(of: change.old)
         let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
-        planUpdate(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
+        planUpdate(from: change.old.map { makeIPVSService(key, $0) }, to: makeIPVSService(key, row), &commands)
         planUpdate(key, from: serving + draining, to: backends(of: row), now: now, &commands)
       } else if change.old != nil {
         drains[key] = nil
         commands.append(.deleteService(key))
       }
     }
-    scheduleCheck(now: now)
+    scheduleDrainCheck(now: now)
     return commands
   }
 
@@ -111,7 +111,7 @@ public struct IPVSPlan: Sendable {
       }
     }
     nextDue = nil
-    scheduleCheck(now: now)
+    scheduleDrainCheck(now: now)
     return commands
   }
 
@@ -122,7 +122,7 @@ public struct IPVSPlan: Sendable {
     }
   }
 
-  private func service(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
+  private func makeIPVSService(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
     // Only wrr distributes connections in proportion to the weights.
     let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
     return IPVSService(
@@ -163,7 +163,7 @@ public struct IPVSPlan: Sendable {
     }
   }
 
-  private mutating func scheduleCheck(now: Instant) {
+  private mutating func scheduleDrainCheck(now: Instant) {
     nextDue = drains.isEmpty ? nil : nextDue ?? now + Self.drainCheckInterval
   }
 }

@@ -9,7 +9,7 @@ public struct IPVSSetting: Equatable, Sendable {
   public static let tracking = IPVSSetting(name: "conntrack", value: 1)
 
   /// Lists the settings for a kernel, whose release is given as `uname -r` prints it.
-  public static func all(forKernel release: String) -> [IPVSSetting] {
+  public static func requiredSettings(forKernel release: String) -> [IPVSSetting] {
     let version = release.split { !$0.isNumber }.prefix(2).compactMap { Int($0) }
     return [
       tracking,

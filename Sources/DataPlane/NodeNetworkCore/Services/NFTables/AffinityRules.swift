@@ -33,14 +33,14 @@ enum AffinityRules {
       [.restoreDestination, .deleteElement(clients.key, in: clients)],
     ])
 
-  static func frontends(seconds: UInt32) -> NFTSet {
+  static func frontendSet(seconds: UInt32) -> NFTSet {
     NFTSet("affinity-\(seconds)s", key: FrontendKey.current)
   }
 
   static func layout(timeouts: [UInt32]) -> NFTLayout {
     let rules = timeouts.flatMap { seconds in
       FrontendKey.rules(
-        originallyIn: frontends(seconds: seconds),
+        originallyIn: frontendSet(seconds: seconds),
         .updateElement(
           FrontendKey.original + [.sourceAddress], value: clients.value, in: clients,
           seconds: seconds))
@@ -51,7 +51,7 @@ enum AffinityRules {
     let priority = SourceNATRules.priority - 1
     let entry: NFTRule = [.goto(remember.name)]
     return NFTLayout(
-      sets: [endpoints, clients] + timeouts.map(frontends),
+      sets: [endpoints, clients] + timeouts.map(frontendSet),
       chains: [
         check, remember,
         NFTChain("affinity-input", .nat(.input, priority: priority), rules: [entry]),

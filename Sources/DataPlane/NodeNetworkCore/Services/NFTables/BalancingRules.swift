@@ -21,7 +21,7 @@ enum BalancingRules {
     value: [.destinationAddress, .destinationPort], capacity: 750_000)
 
   /// Runs before `ClaimRules`, because a connection's destination can be translated only once.
-  private static let priority = ClaimRules.priority - 10
+  private static let priority = ServiceRangeProtectionRules.priority - 10
 
   static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {
     // Slot 0 is always filled. It catches a packet whose frontend shrinks between two rules.

@@ -6,11 +6,11 @@ import Netlink
 /// The DNS server's address is local to the host, and with IPVS the entire CIDR is. A host port 53
 /// of a pod or of Docker would therefore also capture that port on these addresses. A connection's
 /// destination is translated only once, so these rules run first and translate it to itself.
-enum ClaimRules {
+enum ServiceRangeProtectionRules {
   /// Runs before the host port chains, which have priority -100.
   static let priority: Int32 = -110
 
-  static func layout(_ network: NodeNetwork) -> NFTLayout {
+  static func layout(_ network: NodeNetworkSettings) -> NFTLayout {
     let claims: [NFTRule] = network.serviceRanges.map {
       [.within(.destinationAddress, $0), .keepDestination]
     }

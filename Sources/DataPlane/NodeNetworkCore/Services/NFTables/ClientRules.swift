@@ -5,13 +5,13 @@ import Netlink
 /// Both backends need them.
 ///
 /// Each distinct source range has one rule, and a set of the frontends that it may access.
-enum ClientRules {
+enum SourceRangeRules {
   static let restricted = NFTSet("restricted", key: FrontendKey.current)
 
   /// At this priority, a connection is already tracked, but not yet translated or rejected.
   private static let priority: Int32 = -160
 
-  static func frontends(openTo range: IPRange) -> NFTSet {
+  static func frontendSet(openTo range: IPRange) -> NFTSet {
     // `nft` does not accept a colon in a name.
     NFTSet("open-to-" + String("\(range)".map { $0 == ":" ? "_" : $0 }), key: FrontendKey.current)
   }
@@ -19,7 +19,7 @@ enum ClientRules {
   static func layout(ranges: [IPRange]) -> NFTLayout {
     let admissions: [NFTRule] = ranges.map {
       [
-        .within(.sourceAddress, $0), .isMember(FrontendKey.current, in: frontends(openTo: $0)),
+        .within(.sourceAddress, $0), .isMember(FrontendKey.current, in: frontendSet(openTo: $0)),
         .accept,
       ]
     }
@@ -28,7 +28,7 @@ enum ClientRules {
       .connection(.new), .isMember(FrontendKey.current, in: restricted), .goto(check.name),
     ]
     return NFTLayout(
-      sets: [restricted] + ranges.map(frontends),
+      sets: [restricted] + ranges.map(frontendSet),
       chains: [
         check,
         NFTChain("clients-prerouting", .filter(.prerouting, priority: priority), rules: [entry]),

@@ -18,7 +18,7 @@ enum DNSRateRules {
   /// About a fifth of what the socket's buffer holds.
   private static let burst: UInt32 = 1000
 
-  static func layout(_ network: NodeNetwork) -> NFTLayout {
+  static func layout(_ network: NodeNetworkSettings) -> NFTLayout {
     let rule: NFTRule = [
       .within(.destinationAddress, IPRange(only: network.nameServer)), .transport(.udp),
       .destinationPort(53), .within(.sourceAddress, network.clusterRange),

@@ -14,7 +14,7 @@ extension NFTablesPlan {
   ]
 
   /// Returns the expected endpoints that are in none of the frontend's slots.
-  public static func missing(
+  public static func missingEndpoints(
     _ expected: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]
   ) -> [IPEndpoint] {
     guard served.contains(NFTElement(frontend.tuple)) else { return expected }

@@ -6,7 +6,7 @@ public import Netlink
 /// In both modes, the table rejects connections and performs source NAT. In nftables mode, it also
 /// selects endpoints. Each row maps to set elements that depend only on that row.
 public struct NFTablesPlan: Sendable {
-  private let network: NodeNetwork
+  private let network: NodeNetworkSettings
   private let mode: ProxyMode
   /// The rules depend only on which endpoint counts, affinities and source ranges occur.
   private var endpointCounts = ValueCounts<UInt32>()
@@ -19,14 +19,14 @@ public struct NFTablesPlan: Sendable {
 
     var values: Set<Value> { Set(rows.keys) }
 
-    mutating func add(_ count: Int, of value: Value) {
+    mutating func adjustCount(_ count: Int, of value: Value) {
       let sum = rows[value, default: 0] + count
       rows[value] = sum == 0 ? nil : sum
     }
   }
 
   /// Creates the plan for an empty table.
-  public init(_ network: NodeNetwork, mode: ProxyMode) {
+  public init(_ network: NodeNetworkSettings, mode: ProxyMode) {
     self.network = network
     self.mode = mode
   }
@@ -42,9 +42,9 @@ public struct NFTablesPlan: Sendable {
   public var layout: NFTLayout {
     var shared =
       RejectRules.layout(network, mode: mode) + SourceNATRules.layout(network)
-      + ClaimRules.layout(network) + DNSRateRules.layout(network)
+      + ServiceRangeProtectionRules.layout(network) + DNSRateRules.layout(network)
     if !sourceRanges.values.isEmpty {
-      shared = shared + ClientRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
+      shared = shared + SourceRangeRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
     }
     guard mode == .nftables else { return shared }
     let timeouts = timeouts.values.sorted()
@@ -55,7 +55,7 @@ public struct NFTablesPlan: Sendable {
   }
 
   /// Resets the plan to a complete table, and returns the elements that each set must have.
-  public mutating func load(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
+  public mutating func loadTable(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
     self = NFTablesPlan(network, mode: mode)
     var elements: [String: [NFTElement]] = [:]
     // This is by far the largest array, and growing it would touch twice its memory.
@@ -64,19 +64,19 @@ public struct NFTablesPlan: Sendable {
       elements[BalancingRules.endpoints.name, default: []].reserveCapacity(backends)
     }
     for (frontend, service) in table.sortedRows() {
-      count(1, of: frontend, service, collecting: &elements)
+      adjustCounts(1, of: frontend, service, collecting: &elements)
     }
     return elements
   }
 
   /// Applies the changes, at most one for each frontend, and returns the resulting transaction.
-  public mutating func apply(_ changes: [TableChange]) -> [NFTChange] {
+  public mutating func apply(_ changes: [ServiceTableChange]) -> [NFTChange] {
     let before = self
     var old: [String: [NFTElement]] = [:]
     var new: [String: [NFTElement]] = [:]
     for change in changes {
-      if let service = change.old { count(-1, of: change.frontend, service, collecting: &old) }
-      if let service = change.new { count(1, of: change.frontend, service, collecting: &new) }
+      if let service = change.old { adjustCounts(-1, of: change.frontend, service, collecting: &old) }
+      if let service = change.new { adjustCounts(1, of: change.frontend, service, collecting: &new) }
     }
     let keepsLayout =
       endpointCounts.values == before.endpointCounts.values
@@ -92,7 +92,7 @@ public struct NFTablesPlan: Sendable {
   }
 
   /// Adds (1) or removes (-1) a row from the counts, and collects its elements by set name.
-  private mutating func count(
+  private mutating func adjustCounts(
     _ delta: Int, of frontend: Frontend, _ service: VirtualService,
     collecting elements: inout [String: [NFTElement]]
   ) {
@@ -100,9 +100,9 @@ public struct NFTablesPlan: Sendable {
     func addKey(_ set: NFTSet) { elements[set.name, default: []].append(NFTElement(key)) }
 
     if let ranges = service.sourceRanges {
-      sourceRanges.add(delta, of: ranges)
-      addKey(ClientRules.restricted)
-      for range in ranges { addKey(ClientRules.frontends(openTo: range)) }
+      sourceRanges.adjustCount(delta, of: ranges)
+      addKey(SourceRangeRules.restricted)
+      for range in ranges { addKey(SourceRangeRules.frontendSet(openTo: range)) }
     }
     if service.keepsClientAddress {
       addKey(SourceNATRules.preservingSource)
@@ -117,8 +117,8 @@ public struct NFTablesPlan: Sendable {
       // Affinity stores only an endpoint's address, so only one port can be used for each address.
       var addresses: Set<IPAddress> = []
       backends = backends.filter { addresses.insert($0.address).inserted }
-      timeouts.add(delta, of: seconds)
-      addKey(AffinityRules.frontends(seconds: seconds))
+      timeouts.adjustCount(delta, of: seconds)
+      addKey(AffinityRules.frontendSet(seconds: seconds))
       elements[AffinityRules.endpoints.name, default: []] += backends.map {
         NFTElement(key.appending($0.address), $0.tuple)
       }
@@ -126,7 +126,7 @@ public struct NFTablesPlan: Sendable {
     if !service.weights.isEmpty {
       backends = backends.flatMap { repeatElement($0, count: service.weight(of: $0)) }
     }
-    endpointCounts.add(delta, of: UInt32(backends.count))
+    endpointCounts.adjustCount(delta, of: UInt32(backends.count))
     addKey(BalancingRules.served)
     elements[BalancingRules.endpoints.name, default: []] += backends.enumerated().lazy.map {
       NFTElement(key.appending(number: UInt32($0)), $1.tuple)

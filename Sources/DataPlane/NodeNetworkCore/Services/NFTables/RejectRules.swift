@@ -11,7 +11,7 @@ enum RejectRules {
   private static let inputAfterIPVS: Int32 = 101
   private static let outputBeforeIPVS: Int32 = -150
 
-  static func layout(_ network: NodeNetwork, mode: ProxyMode) -> NFTLayout {
+  static func layout(_ network: NodeNetworkSettings, mode: ProxyMode) -> NFTLayout {
     // A reset for an invalid packet, which conntrack did not translate, would close its connection.
     let rejectChain = NFTChain(
       "refuse", rules: [[.connection(.invalid), .drop], [.transport(.tcp), .reset], [.reject]])

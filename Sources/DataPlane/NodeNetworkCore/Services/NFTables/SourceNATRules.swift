@@ -17,7 +17,7 @@ enum SourceNATRules {
   /// The first chain that translates the source wins, and most chains have priority 100.
   static let priority: Int32 = 90
 
-  static func layout(_ network: NodeNetwork) -> NFTLayout {
+  static func layout(_ network: NodeNetworkSettings) -> NFTLayout {
     // Toward a pod, masquerading would pick the link-local address of the pod's gateway.
     let masqueradeChain = NFTChain(
       "hide-client",

@@ -10,7 +10,7 @@ public struct ConntrackSetting: Equatable, Sendable {
   /// Whether all network namespaces share the value. Only the initial namespace can change it.
   public var isGlobal: Bool { kernelDefault == nil }
 
-  public static func all(processorCount: Int) -> [ConntrackSetting] {
+  public static func defaultSettings(processorCount: Int) -> [ConntrackSetting] {
     let entries = max(32_768 * processorCount, 131_072)
     return [
       ConntrackSetting(name: "nf_conntrack_max", value: entries, kernelDefault: nil),
@@ -25,7 +25,7 @@ public struct ConntrackSetting: Equatable, Sendable {
 
   /// Whether to replace the current value. A size is only raised, and a timeout that the
   /// administrator has changed is kept.
-  public func replaces(_ current: Int) -> Bool {
+  public func shouldReplace(_ current: Int) -> Bool {
     kernelDefault.map { current == $0 } ?? (current < value)
   }
 }

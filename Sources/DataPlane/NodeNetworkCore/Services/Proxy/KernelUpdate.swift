@@ -3,7 +3,7 @@ public import NetworkModel
 
 /// One update of the kernel's state. Its parts are applied in the order of the fields.
 public struct KernelUpdate: Sendable {
-  public let services: Services
+  public let services: ServiceUpdate
   /// All nodes, if the routes to them must be updated.
   public let nodes: [String: NodeRecord]?
   /// The flows to delete after the rules are written. If they were deleted earlier, an old rule
@@ -12,11 +12,11 @@ public struct KernelUpdate: Sendable {
   /// The WireGuard public keys of `nodes`.
   public var wireGuardKeys: [String: WireGuardKey] = [:]
   /// The node's networks. Set only in an update with the complete table.
-  public var networks: [NodeNetwork] = []
+  public var networks: [NodeNetworkSettings] = []
 
-  public enum Services: Equatable, Sendable {
+  public enum ServiceUpdate: Equatable, Sendable {
     /// Write these changes, and finish the drains that are due.
-    case apply([TableChange])
+    case apply([ServiceTableChange])
     /// Read the kernel's state, and write the differences from this table.
     case synchronize([Frontend: VirtualService])
     /// Like `synchronize`, but only if another program may have changed the kernel. If nothing
@@ -26,7 +26,7 @@ public struct KernelUpdate: Sendable {
 }
 
 /// The result of a `KernelUpdate` that succeeded.
-public struct KernelOutcome: Hashable, Sendable {
+public struct KernelUpdateResult: Hashable, Sendable {
   /// The number of differences found in the kernel's state.
   public var differences = 0
   public var problems: [String] = []

@@ -21,7 +21,7 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
   public var report: Report
   private let key: Bytes
   private var lease: Lease?
-  private var pending: Call?
+  private var pending: PendingCall?
   private var failures = 0
   private var pausedUntil: Instant?
 
@@ -36,7 +36,7 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     var written: Report?
   }
 
-  private enum Call {
+  private enum PendingCall {
     case grant
     case renewal
     case write(Report)

@@ -1,6 +1,6 @@
 /// The changes that have not been written to the kernel yet. Each frontend appears at most once.
 struct PendingKernelChanges: Sendable {
-  private(set) var changes: [TableChange] = []
+  private(set) var changes: [ServiceTableChange] = []
   /// The frontends that may have stale UDP flows.
   private(set) var staleFlowCandidates: Set<Frontend> = []
   var hasNodeChanges = false
@@ -12,7 +12,7 @@ struct PendingKernelChanges: Sendable {
 
   var isEmpty: Bool { changes.isEmpty && revision == nil }
 
-  mutating func add(_ later: [TableChange]) {
+  mutating func add(_ later: [ServiceTableChange]) {
     for change in later {
       if change.mayLeaveStaleFlows { staleFlowCandidates.insert(change.frontend) }
       if let index = indices[change.frontend] {

@@ -13,7 +13,7 @@ public import NetworkModel
 /// of the previous proxy forward the traffic.
 public struct ProxyCore: Core, Sendable {
   private let configuration: Configuration
-  private var table: NodeTable
+  private var table: NodeServiceTable
   private var nodes: [String: NodeRecord] = [:]
   private var wireGuardKeys: [String: WireGuardKey] = [:]
   private var kernel = KernelState.unlisted
@@ -32,14 +32,14 @@ public struct ProxyCore: Core, Sendable {
 
   public struct Configuration: Sendable {
     let node: String
-    let networks: [NodeNetwork]
+    let networks: [NodeNetworkSettings]
     let mode: ProxyMode
     let syncPeriod: Duration
     /// Whether the proxy has a store. Without one, it reports no status.
     let hasStore: Bool
 
     public init(
-      node: String, networks: [NodeNetwork], mode: ProxyMode, syncPeriod: Duration, hasStore: Bool
+      node: String, networks: [NodeNetworkSettings], mode: ProxyMode, syncPeriod: Duration, hasStore: Bool
     ) {
       self.node = node
       self.networks = networks
@@ -51,13 +51,13 @@ public struct ProxyCore: Core, Sendable {
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    case batch(NetworkBatch)
+    case batch(NetworkChangeBatch)
     /// Records from the disk cache. They never follow a `batch`.
-    case cached(NetworkBatch)
+    case cached(NetworkChangeBatch)
     case hostAddresses(Set<IPAddress>)
     /// The node's ingress has the endpoints of this revision.
     case ingressApplied(revision: Int64)
-    case written(KernelOutcome)
+    case written(KernelUpdateResult)
     case writeFailed(reason: String)
     case store(StoreEvent)
     case stop
@@ -86,9 +86,9 @@ public struct ProxyCore: Core, Sendable {
 
   public init(_ configuration: Configuration, entropy: UInt64) {
     self.configuration = configuration
-    table = NodeTable(node: configuration.node, networks: configuration.networks)
+    table = NodeServiceTable(node: configuration.node, networks: configuration.networks)
     reporter = LeasedReporter(
-      ProxyReport(mode: configuration.mode.rawValue), at: ProxyReport.key(configuration.node))
+      ProxyReport(mode: configuration.mode.rawValue), at: ProxyReport.storeKey(configuration.node))
     random = PRNG(seed: entropy)
   }
 
@@ -107,7 +107,7 @@ public struct ProxyCore: Core, Sendable {
     }
   }
 
-  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { handle(event, at: moment, &effects) }
     reporter.report.acknowledge(min(drained.kernel, drained.ingress))
@@ -126,7 +126,7 @@ public struct ProxyCore: Core, Sendable {
 
   // MARK: - Events
 
-  private mutating func handle(_ event: Event, at moment: Moment, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, at moment: ClockReading, _ effects: inout [Effect]) {
     let now = moment.instant
     switch event {
     case .tick, .store(.delivered): break
@@ -155,7 +155,7 @@ public struct ProxyCore: Core, Sendable {
     }
   }
 
-  private mutating func apply(_ batch: NetworkBatch, now: Instant) {
+  private mutating func apply(_ batch: NetworkChangeBatch, now: Instant) {
     let networks = table.networks
     let changes = table.apply(batch.changes)
     if case .unlisted = kernel {
@@ -177,7 +177,7 @@ public struct ProxyCore: Core, Sendable {
   }
 
   private mutating func handleSuccess(
-    _ outcome: KernelOutcome, at moment: Moment, _ effects: inout [Effect]
+    _ outcome: KernelUpdateResult, at moment: ClockReading, _ effects: inout [Effect]
   ) {
     guard let (changes, findsDrift) = inFlight.take() else { preconditionFailure("no order") }
     if notReadyReason != nil || findsDrift {
@@ -238,19 +238,19 @@ public struct ProxyCore: Core, Sendable {
   private mutating func nextUpdate(now: Instant) -> KernelUpdate? {
     switch kernel {
     case .unknown(_, let retry, let wasCurrent) where retry <= now:
-      fullUpdate(.synchronize(table.rows), findsDrift: wasCurrent)
+      beginFullUpdate(.synchronize(table.rows), findsDrift: wasCurrent)
     case .current where pending.needsRebuild:
-      fullUpdate(.synchronize(table.rows), findsDrift: false)
+      beginFullUpdate(.synchronize(table.rows), findsDrift: false)
     // Apply changes first. Otherwise, a check would report them as drift.
-    case .current where !pending.isEmpty: incrementalUpdate()
+    case .current where !pending.isEmpty: beginIncrementalUpdate()
     case .current(let checkDue) where checkDue <= now:
-      fullUpdate(.check(table.rows), findsDrift: true)
-    case .current where drainDue.map { $0 <= now } == true: incrementalUpdate()
+      beginFullUpdate(.check(table.rows), findsDrift: true)
+    case .current where drainDue.map { $0 <= now } == true: beginIncrementalUpdate()
     case .unlisted, .unknown, .current: nil
     }
   }
 
-  private mutating func fullUpdate(_ work: KernelUpdate.Services, findsDrift: Bool) -> KernelUpdate
+  private mutating func beginFullUpdate(_ work: KernelUpdate.ServiceUpdate, findsDrift: Bool) -> KernelUpdate
   {
     let changes = exchange(&pending, with: PendingKernelChanges())
     inFlight = (changes, findsDrift)
@@ -261,7 +261,7 @@ public struct ProxyCore: Core, Sendable {
       networks: table.networks)
   }
 
-  private mutating func incrementalUpdate() -> KernelUpdate {
+  private mutating func beginIncrementalUpdate() -> KernelUpdate {
     let changes = exchange(&pending, with: PendingKernelChanges())
     inFlight = (changes, findsDrift: false)
     let flows = StaleFlows(rows: table.rows, candidates: changes.staleFlowCandidates, networks: [])

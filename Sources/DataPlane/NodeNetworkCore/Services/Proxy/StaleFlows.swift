@@ -11,7 +11,7 @@ public struct StaleFlows: Sendable {
   let candidates: Set<Frontend>
   /// Non-empty if changes may have been missed, such as after a restart. All flows are then
   /// checked.
-  let networks: [NodeNetwork]
+  let networks: [NodeNetworkSettings]
 
   private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
 
@@ -33,7 +33,7 @@ public struct StaleFlows: Sendable {
   }
 }
 
-extension TableChange {
+extension ServiceTableChange {
   /// Whether a UDP frontend loses an endpoint or gets its first one.
   var mayLeaveStaleFlows: Bool {
     guard frontend.transport == .udp else { return false }

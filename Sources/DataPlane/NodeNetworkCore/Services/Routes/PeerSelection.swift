@@ -2,7 +2,7 @@ import Base
 import NetworkModel
 
 /// Another node, to whose pods this node has a route.
-public struct Peer: Equatable, Sendable {
+public struct PeerNode: Equatable, Sendable {
   let name: String
   let address: IPAddress
   let podRange: IPRange
@@ -12,29 +12,29 @@ public struct Peer: Equatable, Sendable {
 
 /// Selects the nodes that get a route. A misconfigured node loses only its own route.
 struct PeerSelection {
-  private(set) var peers: [Peer] = []
+  private(set) var peers: [PeerNode] = []
   /// One message for each node that was skipped.
   private(set) var problems: [String] = []
-  private let network: NodeNetwork
-  private var owners: [IPRange: Peer] = [:]
+  private let network: NodeNetworkSettings
+  private var owners: [IPRange: PeerNode] = [:]
   /// For each range that contains a node's pod range, one such node.
-  private var ownersWithin: [IPRange: Peer] = [:]
+  private var ownersWithin: [IPRange: PeerNode] = [:]
 
   /// If ranges overlap, a node on this host wins, then one for which `isRouted` is true, and then
   /// the first by name. A new node therefore never takes over the traffic of a working node.
   init(
-    among nodes: [String: NodeRecord], network: NodeNetwork, hostAddresses: Set<IPAddress>,
-    isRouted: (Peer) -> Bool
+    among nodes: [String: NodeRecord], network: NodeNetworkSettings, hostAddresses: Set<IPAddress>,
+    isRouted: (PeerNode) -> Bool
   ) {
     self.network = network
-    var (routed, new): ([Peer], [Peer]) = ([], [])
+    var (routed, new): ([PeerNode], [PeerNode]) = ([], [])
     for (name, node) in nodes.sorted(by: { $0.key < $1.key }) {
       guard let address = node.addresses.first(of: network.family),
         let range = node.podRanges.first(of: network.family), !address.isLoopback
       else {
         continue
       }
-      let peer = Peer(
+      let peer = PeerNode(
         name: name, address: address, podRange: range, tunnelEndpoint: node.addresses.first?.ipv4)
       if hostAddresses.contains(address) {
         // Its agent adds a route for each of its pods in this same namespace.
@@ -55,7 +55,7 @@ struct PeerSelection {
     }
   }
 
-  private func rejectionReason(to peer: Peer) -> String? {
+  private func rejectionReason(to peer: PeerNode) -> String? {
     let range = peer.podRange
     guard network.clusterRange.contains(range) else {
       return "its pod range \(range) is not within --cluster-cidr \(network.clusterRange)"
@@ -74,7 +74,7 @@ struct PeerSelection {
     return nil
   }
 
-  private mutating func claimRange(of peer: Peer) {
+  private mutating func claimRange(of peer: PeerNode) {
     owners[peer.podRange] = peer
     for range in peer.podRange.enclosingRanges { ownersWithin[range] = peer }
   }

@@ -16,24 +16,24 @@ public struct RoutePlan: Sendable {
   /// The entries to delete. They are applied first, because the kernel might confuse a new route
   /// with one to be deleted.
   public private(set) var deletions: [RoutingEntry] = []
-  public private(set) var additions: [Addition] = []
+  public private(set) var additions: [EntryAddition] = []
   /// One message for each node that gets no route.
   public private(set) var problems: [String] = []
   /// The nodes that get a route.
-  public private(set) var peers: [Peer] = []
-  private let network: NodeNetwork
-  private let host: Host
+  public private(set) var peers: [PeerNode] = []
+  private let network: NodeNetworkSettings
+  private let host: HostState
   private let existing: Set<RoutingEntry>
   private var desired: Set<RoutingEntry> = []
 
-  public struct Addition: Equatable, Sendable {
+  public struct EntryAddition: Equatable, Sendable {
     public let entry: RoutingEntry
     /// The node that the entry leads to, or nil for an entry that this node requires.
     public let node: String?
   }
 
   /// The state of the host, as it was just read.
-  public struct Host: Sendable {
+  public struct HostState: Sendable {
     let entries: [RoutingEntry]
     let addresses: Set<IPAddress>
     let tunnelIndex: UInt32?
@@ -57,12 +57,12 @@ public struct RoutePlan: Sendable {
   private static let lastResortMetric: UInt32 = 1 << 29
 
   /// `nodes` is nil if another component routes between the nodes' pods.
-  public init(_ network: NodeNetwork, mode: ProxyMode, nodes: [String: NodeRecord]?, host: Host) {
+  public init(_ network: NodeNetworkSettings, mode: ProxyMode, nodes: [String: NodeRecord]?, host: HostState) {
     self.network = network
     self.host = host
     existing = Set(host.entries)
-    for range in network.serviceRanges { requireUnreachable(range) }
-    if nodes != nil { requireUnreachable(network.clusterRange) }
+    for range in network.serviceRanges { requireUnreachableRoute(range) }
+    if nodes != nil { requireUnreachableRoute(network.clusterRange) }
     requireServiceRoutes(mode)
     if let nodes { requirePodRoutes(of: nodes) }
     // A VPN's rule may send all packets to its own table, which has only a default route.
@@ -74,7 +74,7 @@ public struct RoutePlan: Sendable {
     deletions = host.entries.filter { !desired.contains($0) }
   }
 
-  private mutating func requireUnreachable(_ range: IPRange, table: UInt8? = nil) {
+  private mutating func requireUnreachableRoute(_ range: IPRange, table: UInt8? = nil) {
     var route = route(to: range, linkIndex: nil)
     if let table { route.table = table }
     (route.kind, route.metric, route.source) = (.unreachable, Self.lastResortMetric, nil)
@@ -84,16 +84,16 @@ public struct RoutePlan: Sendable {
   private mutating func requireServiceRoutes(_ mode: ProxyMode) {
     // IPv6 treats any non-local route through `lo` as unreachable.
     if mode == .ipvs || network.family == .v6 {
-      for range in network.serviceRanges { requireLocal(range) }
+      for range in network.serviceRanges { requireLocalRoute(range) }
     } else {
       for range in network.serviceRanges {
         require(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
       }
-      requireLocal(IPRange(only: network.nameServer))
+      requireLocalRoute(IPRange(only: network.nameServer))
     }
   }
 
-  private mutating func requireLocal(_ range: IPRange) {
+  private mutating func requireLocalRoute(_ range: IPRange) {
     var route = route(to: range, linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table) = (.local, NetworkRoute.localTable)
     require(.route(route))
@@ -116,7 +116,7 @@ public struct RoutePlan: Sendable {
     }
   }
 
-  private mutating func requireTunnelEndpoint(of tunnel: UInt32, at peer: Peer) {
+  private mutating func requireTunnelEndpoint(of tunnel: UInt32, at peer: PeerNode) {
     guard let end = peer.tunnelEndpoint else { return }
     let (address, hardware) = (
       Tunnel.gateway(to: end, for: network.family), Tunnel.hardwareAddress(ofNode: end)
@@ -128,24 +128,24 @@ public struct RoutePlan: Sendable {
     }
     // If the device is deleted, packets must not use the unencrypted route in the main table.
     if host.overlay == .wireguard {
-      requireUnreachable(IPRange(only: peer.address), table: RoutingEntry.mark)
+      requireUnreachableRoute(IPRange(only: peer.address), table: RoutingEntry.mark)
     }
     require(.route(tunnelRoute(to: peer)), for: peer)
   }
 
   /// Returns the route for packets from pods to the peer's own address.
-  private func tunnelRoute(to peer: Peer) -> NetworkRoute {
+  private func tunnelRoute(to peer: PeerNode) -> NetworkRoute {
     var route = route(to: IPRange(only: peer.address), via: peer)
     route.table = RoutingEntry.mark
     return route
   }
 
-  private mutating func require(_ entry: RoutingEntry, for peer: Peer? = nil) {
+  private mutating func require(_ entry: RoutingEntry, for peer: PeerNode? = nil) {
     guard desired.insert(entry).inserted, !existing.contains(entry) else { return }
-    additions.append(Addition(entry: entry, node: peer?.name))
+    additions.append(EntryAddition(entry: entry, node: peer?.name))
   }
 
-  private func route(to range: IPRange, via peer: Peer) -> NetworkRoute {
+  private func route(to range: IPRange, via peer: PeerNode) -> NetworkRoute {
     var route = route(to: range, linkIndex: host.tunnelIndex)
     if host.tunnelIndex != nil, host.overlay == .wireguard { return route }
     route.gateway = host.routers[peer.address] ?? peer.address

@@ -21,7 +21,7 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Returns the entries that the proxy manages, normalized to the form that `RoutePlan` uses.
-  public static func managed(
+  public static func managedEntries(
     routes: [NetworkRoute], rules: [RoutingRule], neighbours: [Neighbour], tunnelIndex: UInt32?
   ) -> [RoutingEntry] {
     var entries = rules.filter { $0.table == mark && $0.priority == mark }.map(Self.rule)

@@ -16,7 +16,7 @@ public struct Tunnel: Equatable, Sendable {
   private static let linkAddress = IPAddress(.v4, bits: 0xA9FE_0101)
 
   /// The kernel's `IFLA_` numbers, and those nested within them.
-  private enum Field {
+  private enum LinkAttribute {
     static let name: UInt16 = 3
     static let mtu: UInt16 = 4
     static let info: UInt16 = 18
@@ -39,7 +39,7 @@ public struct Tunnel: Equatable, Sendable {
   /// An invalid request for an IP-in-IP device. It loads the kernel module and creates nothing.
   /// Without the module, it fails with `Errno.notSupported`.
   public static var ipipProbe: NetlinkMessage {
-    newLink("ipip", [], settings: [.init(Field.ipipProtocol, number: UInt8.max)])
+    newLinkRequest("ipip", [], settings: [.init(LinkAttribute.ipipProtocol, number: UInt8.max)])
   }
 
   static func hardwareAddress(ofNode address: IPv4Address) -> [UInt8] {
@@ -64,25 +64,25 @@ public struct Tunnel: Equatable, Sendable {
   }
 
   public var addition: NetlinkMessage {
-    let fields: [NetlinkAttribute] = [.init(Field.name, text: name), .init(Field.mtu, number: mtu)]
+    let fields: [NetlinkAttribute] = [.init(LinkAttribute.name, text: name), .init(LinkAttribute.mtu, number: mtu)]
     switch overlay {
     case .hostRoutes: preconditionFailure("host routes have no device")
     case .vxlan:
-      return NetworkLink.addVXLAN(named: name, hardwareAddress: hardwareAddress, mtu: mtu, vxlan)
+      return NetworkLink.addVXLANRequest(named: name, hardwareAddress: hardwareAddress, mtu: mtu, vxlan)
     case .ipip:
       let settings: [NetlinkAttribute] = [
-        .init(Field.ipipLocal, address: .v4(local)), .init(Field.ipipTimeToLive, number: UInt8(64)),
+        .init(LinkAttribute.ipipLocal, address: .v4(local)), .init(LinkAttribute.ipipTimeToLive, number: UInt8(64)),
       ]
-      return Self.newLink("ipip", fields, settings: settings)
-    case .wireguard: return Self.newLink("wireguard", fields, settings: [])
+      return Self.newLinkRequest("ipip", fields, settings: settings)
+    case .wireguard: return Self.newLinkRequest("wireguard", fields, settings: [])
     }
   }
 
   /// Completes a new device. It is set up last, so a partly configured device never `matches`.
-  public func completion(index: UInt32) -> [NetlinkMessage] {
+  public func setupMessages(index: UInt32) -> [NetlinkMessage] {
     [
-      NetworkLink.addAddress(Self.linkAddress, prefixLength: 32, scope: .link, index: index),
-      NetworkLink.setUp(index: index),
+      NetworkLink.addAddressRequest(Self.linkAddress, prefixLength: 32, scope: .link, index: index),
+      NetworkLink.linkUpRequest(index: index),
     ]
   }
 
@@ -101,13 +101,13 @@ public struct Tunnel: Equatable, Sendable {
   }
 
   /// Returns an `RTM_NEWLINK` request with an empty struct ifinfomsg.
-  private static func newLink(
+  private static func newLinkRequest(
     _ kind: String, _ fields: [NetlinkAttribute], settings: [NetlinkAttribute]
   ) -> NetlinkMessage {
-    var info = [NetlinkAttribute(Field.infoKind, text: kind)]
-    if !settings.isEmpty { info.append(.init(Field.infoData, nesting: settings)) }
+    var info = [NetlinkAttribute(LinkAttribute.infoKind, text: kind)]
+    if !settings.isEmpty { info.append(.init(LinkAttribute.infoData, nesting: settings)) }
     return NetlinkMessage(
       type: 16, flags: [.create, .exclusive], header: Bytes([UInt8](repeating: 0, count: 16)),
-      fields + [.init(Field.info, nesting: info)])
+      fields + [.init(LinkAttribute.info, nesting: info)])
   }
 }

@@ -2,7 +2,7 @@ public import Base
 
 /// A node's address and the cluster's CIDRs for one IP family. Only `addedRanges` changes while a
 /// proxy runs.
-public struct NodeNetwork: Equatable, Sendable {
+public struct NodeNetworkSettings: Equatable, Sendable {
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPAddress
   /// The CIDR of the pods of all nodes.
@@ -27,7 +27,7 @@ public struct NodeNetwork: Equatable, Sendable {
 
   /// Returns the network with the given ranges of its family added. A range that overlaps the pod
   /// CIDR or this node's address is skipped, because it would make them unreachable.
-  public func adding(_ ranges: [IPRange]) -> NodeNetwork {
+  public func addingServiceRanges(_ ranges: [IPRange]) -> NodeNetworkSettings {
     var network = self
     network.addedRanges = Set(ranges).sorted().filter {
       $0.family == family && !serviceRange.contains($0) && !$0.overlaps(clusterRange)

@@ -9,14 +9,14 @@ import Objects
 ///
 /// The cost of a change depends only on the affected Services, not on the table size. The rows
 /// depend only on the records, not on the order in which they arrived.
-public struct NodeTable: Sendable {
+public struct NodeServiceTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
   /// Receives the name of the Service whose rows are being computed.
   let crashContext = CrashContext()
   private var topologies: [NodeTopology]
   private let node: String
-  private var services: [ServiceName: Entry] = [:]
+  private var services: [ServiceName: ServiceEntry] = [:]
   /// The claims by frontend. Losing claims are kept, so that the next one takes over when the
   /// winner is removed.
   private var claims: [Frontend: [FrontendClaim]] = [:]
@@ -28,7 +28,7 @@ public struct NodeTable: Sendable {
   /// The Services whose claims are out of date, each once. It is empty between calls.
   private var stale: [ServiceName] = []
 
-  private struct Entry {
+  private struct ServiceEntry {
     /// Slices may come before their Service, and may outlive it.
     var record: ServiceRecord?
     var slices: [String: EndpointsRecord] = [:]
@@ -36,12 +36,12 @@ public struct NodeTable: Sendable {
     var isStale = false
   }
 
-  public init(node: String, networks: [NodeNetwork]) {
+  public init(node: String, networks: [NodeNetworkSettings]) {
     self.node = node
     topologies = networks.map { NodeTopology(node: node, network: $0) }
   }
 
-  var networks: [NodeNetwork] { topologies.map(\.network) }
+  var networks: [NodeNetworkSettings] { topologies.map(\.network) }
 
   /// Messages about the first Services that are served only in part.
   var problems: [String] {
@@ -54,7 +54,7 @@ public struct NodeTable: Sendable {
   }
 
   /// Applies changed records, and returns the rows that changed, each at most once.
-  public mutating func apply(_ changes: [NetworkChange]) -> [TableChange] {
+  public mutating func apply(_ changes: [NetworkChange]) -> [ServiceTableChange] {
     // The first batch is the full list. Reserve capacity, because a growing dictionary rehashes all
     // its keys.
     if services.isEmpty {
@@ -66,10 +66,10 @@ public struct NodeTable: Sendable {
     for change in changes {
       switch change {
       case .service(let name, let record):
-        edit(name) { $0.record = record }
-        index(record, as: name)
+        updateService(name) { $0.record = record }
+        indexService(record, as: name)
       case .endpoints(let name, let slice, let record):
-        edit(name) { $0.slices[slice] = record }
+        updateService(name) { $0.slices[slice] = record }
       case .node(let name, let record):
         for index in topologies.indices
         where name == node && topologies[index].update(serviceRanges: record?.serviceRanges ?? []) {
@@ -80,33 +80,33 @@ public struct NodeTable: Sendable {
         }
       }
     }
-    return refresh()
+    return recomputeStaleServices()
   }
 
   /// Sets the addresses at which node ports are served, and returns the rows that differ.
-  public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
+  public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [ServiceTableChange] {
     for index in topologies.indices where topologies[index].update(hostAddresses: addresses) {
       markStale(servicesWithNodePorts.union(servicesByTopology))
     }
-    return refresh()
+    return recomputeStaleServices()
   }
 
   // MARK: - Tracking changes
 
-  private mutating func edit(_ name: ServiceName, _ change: (inout Entry) -> Void) {
-    func update(_ entry: inout Entry) -> Bool {
+  private mutating func updateService(_ name: ServiceName, _ change: (inout ServiceEntry) -> Void) {
+    func applyAndMarkStale(_ entry: inout ServiceEntry) -> Bool {
       change(&entry)
       return exchange(&entry.isStale, with: true)
     }
-    let wasStale = update(&services[name, default: Entry()])
+    let wasStale = applyAndMarkStale(&services[name, default: ServiceEntry()])
     if !wasStale { stale.append(name) }
   }
 
   private mutating func markStale(_ names: Set<ServiceName>) {
-    for name in names.sorted() { edit(name) { _ in } }
+    for name in names.sorted() { updateService(name) { _ in } }
   }
 
-  private mutating func index(_ record: ServiceRecord?, as name: ServiceName) {
+  private mutating func indexService(_ record: ServiceRecord?, as name: ServiceName) {
     servicesWithNodePorts.remove(name)
     servicesByTopology.remove(name)
     guard let record else { return }
@@ -117,10 +117,10 @@ public struct NodeTable: Sendable {
 
   // MARK: - Computing rows
 
-  private mutating func refresh() -> [TableChange] {
+  private mutating func recomputeStaleServices() -> [ServiceTableChange] {
     var touched: [Frontend] = []
     for name in exchange(&stale, with: []) { recomputeClaims(of: name, touching: &touched) }
-    var changes: [TableChange] = []
+    var changes: [ServiceTableChange] = []
     changes.reserveCapacity(touched.count)
     for frontend in touched {
       let old = rows[frontend]
@@ -128,7 +128,7 @@ public struct NodeTable: Sendable {
       if new == nil { claims[frontend] = nil }
       guard new != old else { continue }
       rows[frontend] = new
-      changes.append(TableChange(frontend, old: old, new: new))
+      changes.append(ServiceTableChange(frontend, old: old, new: new))
     }
     return changes
   }

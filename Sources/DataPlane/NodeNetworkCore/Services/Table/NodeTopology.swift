@@ -9,13 +9,13 @@ import Objects
 struct NodeTopology {
   private var hostAddresses: [IPAddress] = []
   private let node: String
-  private(set) var network: NodeNetwork
+  private(set) var network: NodeNetworkSettings
   private var zone: String?
   /// Other nodes with the same address. They share this node's network and proxy, so their pods are
   /// local.
   private var colocatedNodes: Set<String> = []
 
-  init(node: String, network: NodeNetwork) {
+  init(node: String, network: NodeNetworkSettings) {
     self.node = node
     self.network = network
   }
@@ -32,7 +32,7 @@ struct NodeTopology {
 
   /// Sets the additional service ranges, and returns whether those of this family have changed.
   mutating func update(serviceRanges: [IPRange]) -> Bool {
-    let next = network.adding(serviceRanges)
+    let next = network.addingServiceRanges(serviceRanges)
     return exchange(&network, with: next) != next
   }
 
@@ -65,11 +65,11 @@ struct NodeTopology {
     var (frontendsLeft, backendsLeft) = (Self.frontendsMax, Self.backendsMax)
     for port in service.ports where !isTruncated {
       let candidates = candidates(for: port, in: slices)
-      func claim(
+      func addClaim(
         _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
       ) {
         guard !isTruncated else { return }
-        let row = row(kind, of: service, among: candidates, from: clients)
+        let row = makeVirtualService(kind, of: service, among: candidates, from: clients)
         frontendsLeft -= 1
         backendsLeft -= max(candidates.count, row.weights.values.reduce(0, +))
         let ranges = clients?.count ?? 0
@@ -81,13 +81,13 @@ struct NodeTopology {
           FrontendClaim(
             frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
       }
-      claim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
+      addClaim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
       if let number = port.nodePort {
-        for address in hostAddresses { claim(.nodePort, at: IPEndpoint(address, port: number)) }
+        for address in hostAddresses { addClaim(.nodePort, at: IPEndpoint(address, port: number)) }
       }
-      for address in external { claim(.externalIP, at: IPEndpoint(address, port: port.number)) }
+      for address in external { addClaim(.externalIP, at: IPEndpoint(address, port: port.number)) }
       for address in service.restrictedAddresses {
-        claim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
+        addClaim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
       }
     }
     return claims
@@ -119,7 +119,7 @@ struct NodeTopology {
   // MARK: - Backends
 
   /// An endpoint that has the requested port.
-  private struct Candidate {
+  private struct CandidateEndpoint {
     let backend: IPEndpoint
     let isReady: Bool
     let group: String?
@@ -129,9 +129,9 @@ struct NodeTopology {
   }
 
   /// The result is sorted by address, so that rows do not depend on dictionary order.
-  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [Candidate]
+  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [CandidateEndpoint]
   {
-    var candidates: [Candidate] = []
+    var candidates: [CandidateEndpoint] = []
     candidates.reserveCapacity(slices.values.reduce(0) { $0 + $1.endpoints.count })
     for slice in slices.values {
       let target = slice.ports.first { $0.name == port.name && $0.transport == port.transport }
@@ -139,7 +139,7 @@ struct NodeTopology {
       for endpoint in slice.endpoints {
         guard isUsableAddress(endpoint.address) else { continue }
         candidates.append(
-          Candidate(
+          CandidateEndpoint(
             backend: IPEndpoint(endpoint.address, port: target.number),
             isReady: endpoint.state == .ready, group: endpoint.group,
             isOnNode: endpoint.node.map { $0 == node || colocatedNodes.contains($0) },
@@ -150,17 +150,17 @@ struct NodeTopology {
     return candidates
   }
 
-  private func row(
-    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+  private func makeVirtualService(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [CandidateEndpoint],
     from clients: [IPRange]?
   ) -> VirtualService {
     let policy = kind == .clusterIP ? service.internalPolicy : service.externalPolicy
-    var row = row(kind, of: service, among: candidates, by: policy)
+    var row = makeVirtualService(kind, of: service, among: candidates, by: policy)
     row.sourceRanges = clients
     guard kind == .externalIP, row.backends.isEmpty, !candidates.isEmpty else { return row }
     // The Local policy is for external clients, which a load balancer sends to another node. Pods
     // and the host have no such alternative, so they get any endpoint, as with kube-proxy.
-    row = self.row(kind, of: service, among: candidates, by: .cluster)
+    row = self.makeVirtualService(kind, of: service, among: candidates, by: .cluster)
     row.sourceRanges = internalRanges(among: clients ?? [IPRange(all: network.family)])
     return row
   }
@@ -174,8 +174,8 @@ struct NodeTopology {
     return Set(parts).sorted()
   }
 
-  private func row(
-    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+  private func makeVirtualService(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [CandidateEndpoint],
     by policy: ServiceRecord.TrafficPolicy
   ) -> VirtualService {
     var selected = policy == .local ? candidates.filter { $0.isOnNode == true } : candidates
@@ -189,16 +189,16 @@ struct NodeTopology {
     if let weights = service.weights {
       // Apply traffic distribution within each group, so that it cannot change the groups' shares.
       let groups = Dictionary(grouping: selected, by: \.group)
-      row.weights = weights.spread(
-        over: groups.mapValues { Set(Self.nearest($0, by: distribution).map(\.backend)) })
+      row.weights = weights.endpointWeights(
+        over: groups.mapValues { Set(Self.nearestCandidates($0, by: distribution).map(\.backend)) })
       row.backends = row.weights.keys.sorted()
     } else {
-      row.backends = Self.backends(of: Self.nearest(selected, by: distribution))
+      row.backends = Self.backends(of: Self.nearestCandidates(selected, by: distribution))
     }
     return row
   }
 
-  private static func backends(of selected: [Candidate]) -> [IPEndpoint] {
+  private static func backends(of selected: [CandidateEndpoint]) -> [IPEndpoint] {
     var backends: [IPEndpoint] = []
     backends.reserveCapacity(selected.count)
     // An endpoint that moves between slices is briefly in both.
@@ -208,19 +208,19 @@ struct NodeTopology {
     return backends
   }
 
-  private static func nearest(
-    _ ready: [Candidate], by distribution: ServiceRecord.TrafficDistribution
-  ) -> [Candidate] {
+  private static func nearestCandidates(
+    _ ready: [CandidateEndpoint], by distribution: ServiceRecord.TrafficDistribution
+  ) -> [CandidateEndpoint] {
     // No node would prefer an endpoint with an unknown location, so such an endpoint disables the
     // preference.
-    func preferring(_ isNear: (Candidate) -> Bool?) -> [Candidate]? {
+    func preferredCandidates(_ isNear: (CandidateEndpoint) -> Bool?) -> [CandidateEndpoint]? {
       let near = ready.filter { isNear($0) == true }
       return near.isEmpty || ready.contains { isNear($0) == nil } ? nil : near
     }
     return switch distribution {
     case .anywhere: ready
-    case .sameZone: preferring(\.isInZone) ?? ready
-    case .sameNode: preferring(\.isOnNode) ?? preferring(\.isInZone) ?? ready
+    case .sameZone: preferredCandidates(\.isInZone) ?? ready
+    case .sameNode: preferredCandidates(\.isOnNode) ?? preferredCandidates(\.isInZone) ?? ready
     }
   }
 }

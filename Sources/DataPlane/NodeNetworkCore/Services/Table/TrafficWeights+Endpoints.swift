@@ -8,7 +8,7 @@ extension TrafficWeights {
   /// The target average weight. It keeps rounding differences within a group small.
   private static let averageWeight = 20
 
-  private struct Share {
+  private struct TrafficShare {
     let endpoints: [IPEndpoint]
     /// The fraction of all new connections, greater than 0 and at most 1.
     let fraction: Double
@@ -18,7 +18,7 @@ extension TrafficWeights {
   ///
   /// The share of a group without endpoints goes to the other groups. Groups of weight 0 are used
   /// only as a last resort, because any response is better than none.
-  public func spread(over groups: [String?: Set<IPEndpoint>]) -> [IPEndpoint: Int] {
+  public func endpointWeights(over groups: [String?: Set<IPEndpoint>]) -> [IPEndpoint: Int] {
     let shares = shares(of: groups)
     guard shares.count > 1 else {
       let endpoints = shares.first?.endpoints ?? groups.flatMap(\.value)
@@ -38,23 +38,23 @@ extension TrafficWeights {
 
   /// Endpoints in no listed group, such as another Deployment's, get a share proportional to their
   /// count.
-  private func shares(of groups: [String?: Set<IPEndpoint>]) -> [Share] {
+  private func shares(of groups: [String?: Set<IPEndpoint>]) -> [TrafficShare] {
     let listed = byGroup.sorted(by: <).compactMap { group, weight in
       let endpoints = groups[group]?.sorted() ?? []
       return weight == 0 || endpoints.isEmpty ? nil : (endpoints: endpoints, weight: Double(weight))
     }
     let others = groups.filter { group, _ in group.flatMap { byGroup[$0] } == nil }.flatMap(\.value)
     let count = listed.reduce(others.count) { $0 + $1.endpoints.count }
-    let rest = Share(endpoints: others.sorted(), fraction: Double(others.count) / Double(count))
+    let rest = TrafficShare(endpoints: others.sorted(), fraction: Double(others.count) / Double(count))
     let sum = listed.reduce(0) { $0 + $1.weight }
     let shares = listed.map {
-      Share(endpoints: $0.endpoints, fraction: (1 - rest.fraction) * $0.weight / sum)
+      TrafficShare(endpoints: $0.endpoints, fraction: (1 - rest.fraction) * $0.weight / sum)
     }
     return others.isEmpty ? shares : shares + [rest]
   }
 
   /// A multiple of 100 makes integer percentages exact, and lets Services share nftables rules.
-  private static func totalWeight(of shares: [Share]) -> Int {
+  private static func totalWeight(of shares: [TrafficShare]) -> Int {
     let count = shares.reduce(0) { $0 + $1.endpoints.count }
     let heaviest = shares.map { $0.fraction / Double($0.endpoints.count) }.max() ?? 1
     let hundredsMax = Int(Double(endpointWeightMax) / heaviest) / 100

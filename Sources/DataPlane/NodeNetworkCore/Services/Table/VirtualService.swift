@@ -62,7 +62,7 @@ public struct VirtualService: Equatable, Sendable {
 }
 
 /// A row of the service table that was added (`old` is nil), changed or removed (`new` is nil).
-public struct TableChange: Equatable, Sendable {
+public struct ServiceTableChange: Equatable, Sendable {
   public var frontend: Frontend
   public var old: VirtualService?
   public var new: VirtualService?

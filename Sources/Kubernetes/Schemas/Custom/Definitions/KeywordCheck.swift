@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// Checks that a schema uses only keywords that Kubernetes supports, in valid combinations.
-struct KeywordCheck {
+struct KeywordValidator {
   private(set) var findings: FieldErrorCollector
   /// Whether the schema has a keyword that prevents checking its structure.
   private(set) var hasUnsupported = false
@@ -14,9 +14,9 @@ struct KeywordCheck {
   mutating func check(
     _ schema: JSONObject, isRoot: Bool = false, resourceField: (name: String, isOfRoot: Bool)? = nil
   ) {
-    checkSupport(of: schema)
+    checkSupportedKeywords(of: schema)
     if let field = resourceField {
-      if field.isOfRoot, schema.has("default") {
+      if field.isOfRoot, schema.hasKeyword("default") {
         findings.report(.forbidden, "default", "must not be set in top-level \(field.name)")
       }
       if schema["x-kubernetes-embedded-resource"] == true {
@@ -41,9 +41,9 @@ struct KeywordCheck {
       check(part, resourceField: resourceField)
       findings.path.pop()
     }
-    checkMerging(of: schema)
-    for (index, rule) in schema.list("x-kubernetes-validations").enumerated() {
-      findings.within(.field("x-kubernetes-validations"), .index(index)) {
+    checkMergeKeywords(of: schema)
+    for (index, rule) in schema.arrayMember("x-kubernetes-validations").enumerated() {
+      findings.withPath(.field("x-kubernetes-validations"), .index(index)) {
         Self.checkRuleFields(of: rule.object ?? JSONObject(), on: schema, &$0)
       }
     }
@@ -53,13 +53,13 @@ struct KeywordCheck {
     "id", "$schema", "$ref", "additionalItems", "patternProperties", "definitions", "dependencies",
   ]
 
-  private mutating func checkSupport(of schema: JSONObject) {
-    let type = schema.text("type")
+  private mutating func checkSupportedKeywords(of schema: JSONObject) {
+    let type = schema.stringMember("type")
     if !type.isEmpty, SchemaNode.JSONType(rawValue: type) == nil {
-      findings.unsupported("type", .string(type), SchemaNode.JSONType.allCases.map(\.rawValue))
+      findings.reportUnsupported("type", .string(type), SchemaNode.JSONType.allCases.map(\.rawValue))
     }
     for member in schema.members
-    where Self.unsupported.contains(member.name) && schema.has(member.name) {
+    where Self.unsupported.contains(member.name) && schema.hasKeyword(member.name) {
       hasUnsupported = true
       findings.report(.forbidden, member.name, "\(member.name) is not supported")
     }
@@ -67,7 +67,7 @@ struct KeywordCheck {
       findings.report(
         .forbidden, "type", "type cannot be set to null, use nullable as an alternative")
     }
-    if !schema.list("items").isEmpty {
+    if !schema.arrayMember("items").isEmpty {
       hasUnsupported = true
       findings.report(.forbidden, "items", "items must be a schema object and not an array")
     }
@@ -76,7 +76,7 @@ struct KeywordCheck {
         .forbidden, "uniqueItems",
         "uniqueItems cannot be set to true since the runtime complexity becomes quadratic")
     }
-    if let entries = schema["additionalProperties"], entries != true, schema.has("properties") {
+    if let entries = schema["additionalProperties"], entries != true, schema.hasKeyword("properties") {
       findings.report(
         .forbidden, "additionalProperties",
         "additionalProperties and properties are mutual exclusive")
@@ -95,30 +95,30 @@ struct KeywordCheck {
   private static let mapType = "x-kubernetes-map-type"
   private static let mapKeys = "x-kubernetes-list-map-keys"
 
-  private mutating func checkMerging(of schema: JSONObject) {
+  private mutating func checkMergeKeywords(of schema: JSONObject) {
     for (keyword, type, choices) in [
       (Self.mapType, "object", ["atomic", "granular"]),
       (Self.listType, "array", ["atomic", "set", "map"]),
     ] {
       guard let choice = schema[keyword]?.string else { continue }
       findings.requireType(type, of: schema, "if \(keyword) is specified")
-      if !choices.contains(choice) { findings.unsupported(keyword, .string(choice), choices) }
+      if !choices.contains(choice) { findings.reportUnsupported(keyword, .string(choice), choices) }
     }
     let kind = schema[Self.listType]?.string
-    if !schema.list(Self.mapKeys).isEmpty, kind != "map" {
+    if !schema.arrayMember(Self.mapKeys).isEmpty, kind != "map" {
       findings.report(
-        kind == nil ? .required : .invalid, Self.listType, value: kind.map { GoText.quoted($0) },
+        kind == nil ? .required : .invalid, Self.listType, value: kind.map { GoStringFormatting.quoted($0) },
         "must be map if \(Self.mapKeys) is non-empty")
     }
     guard let kind, kind == "set" || kind == "map" else { return }
-    if kind == "map", schema.list(Self.mapKeys).isEmpty {
+    if kind == "map", schema.arrayMember(Self.mapKeys).isEmpty {
       findings.report(.required, Self.mapKeys, "must not be empty if \(Self.listType) is map")
     }
     guard let items = schema["items"]?.object else { return }
     if kind == "map" {
-      checkKeys(schema.strings(Self.mapKeys), of: items)
+      checkListMapKeys(schema.stringArrayMember(Self.mapKeys), of: items)
     } else {
-      checkSet(of: items)
+      checkSetItems(of: items)
     }
     if items["nullable"] == true {
       findings.report(
@@ -126,23 +126,23 @@ struct KeywordCheck {
     }
   }
 
-  private mutating func checkSet(of items: JSONObject) {
+  private mutating func checkSetItems(of items: JSONObject) {
     let message = "must be atomic as item of a list with \(Self.listType)=set"
     if items["type"] == "array", let kind = items[Self.listType]?.string, kind != "atomic" {
-      findings.invalid("items.\(Self.listType)", kind, message)
+      findings.reportInvalid("items.\(Self.listType)", kind, message)
     }
     if items["type"] == "object", items[Self.mapType] != "atomic" {
-      findings.invalid("items.\(Self.mapType)", items[Self.mapType]?.string ?? "null", message)
+      findings.reportInvalid("items.\(Self.mapType)", items[Self.mapType]?.string ?? "null", message)
     }
   }
 
-  private mutating func checkKeys(_ keys: [String], of items: JSONObject) {
+  private mutating func checkListMapKeys(_ keys: [String], of items: JSONObject) {
     let condition = "if parent array's \(Self.listType) is map"
     guard items["type"] == "object" else {
-      return findings.invalid("items.type", items.text("type"), "must be object \(condition)")
+      return findings.reportInvalid("items.type", items.stringMember("type"), "must be object \(condition)")
     }
-    let keysText = "[]string{\(keys.map { GoText.quoted($0) }.joined(separator: ", "))}"
-    let required = Set(items.strings("required"))
+    let keysText = "[]string{\(keys.map { GoStringFormatting.quoted($0) }.joined(separator: ", "))}"
+    let required = Set(items.stringArrayMember("required"))
     var seen: Set<String> = []
     for key in keys {
       if !seen.insert(key).inserted {
@@ -158,10 +158,10 @@ struct KeywordCheck {
         "items.properties[\(key)]", "this property is in \(Self.mapKeys), so it"
       )
       if property["type"] == "array" || property["type"] == "object" {
-        findings.invalid(
-          "\(location).type", property.text("type"), "must be a scalar type \(condition)")
+        findings.reportInvalid(
+          "\(location).type", property.stringMember("type"), "must be a scalar type \(condition)")
       }
-      if !required.contains(key), !property.has("default") {
+      if !required.contains(key), !property.hasKeyword("default") {
         findings.report(
           .required, "\(location).default",
           "\(messagePrefix) must have a default or be a required property")
@@ -177,14 +177,14 @@ struct KeywordCheck {
   private static func checkRuleFields(
     of rule: JSONObject, on schema: JSONObject, _ findings: inout FieldErrorCollector
   ) {
-    func isBlank(_ field: String) -> Bool { rule.has(field) && rule.text(field).trimmed.isEmpty }
-    let (text, message) = (String(rule.text("rule").trimmed), rule.text("message"))
+    func isBlank(_ field: String) -> Bool { rule.hasKeyword(field) && rule.stringMember(field).trimmed.isEmpty }
+    let (text, message) = (String(rule.stringMember("rule").trimmed), rule.stringMember("message"))
     if text.isEmpty {
       findings.report(.required, "rule", "rule is not specified")
     } else if isBlank("message") {
-      findings.invalid("message", message, "message must be non-empty if specified")
+      findings.reportInvalid("message", message, "message must be non-empty if specified")
     } else if String(message.trimmed).hasLineBreak {
-      findings.invalid("message", message, "message must not contain line breaks")
+      findings.reportInvalid("message", message, "message must not contain line breaks")
     } else if text.hasLineBreak, message.isEmpty {
       findings.report(
         .required, "message", "message must be specified if rule contains line breaks")
@@ -194,10 +194,10 @@ struct KeywordCheck {
         .required, "messageExpression", "messageExpression must be non-empty if specified")
     }
     if let reason = rule["reason"]?.string, ValidationRule.reasons[reason] == nil {
-      findings.unsupported("reason", .string(reason), ValidationRule.reasons.keys.sorted())
+      findings.reportUnsupported("reason", .string(reason), ValidationRule.reasons.keys.sorted())
     }
-    if case .failure = SchemaPath.resolve(rule.text("fieldPath"), in: schema) {
-      findings.invalid("fieldPath", rule.text("fieldPath"), "fieldPath must be a valid path")
+    if case .failure = SchemaPath.resolve(rule.stringMember("fieldPath"), in: schema) {
+      findings.reportInvalid("fieldPath", rule.stringMember("fieldPath"), "fieldPath must be a valid path")
     }
   }
 }

@@ -4,7 +4,7 @@ import JSON
 import Objects
 
 /// Compiles all rules of a schema, and checks their estimated costs against Kubernetes' limits.
-struct RuleDefinitionCheck {
+struct RuleDefinitionValidator {
   private(set) var findings: FieldErrorCollector
   /// The expressions that cause an error, or would if they were not tolerated.
   private(set) var rejectedExpressions: Set<String> = []
@@ -22,8 +22,8 @@ struct RuleDefinitionCheck {
     self.tolerated = tolerated
   }
 
-  mutating func check(_ root: SchemaNode) {
-    check(root, occurrences: 1, uncorrelatedList: nil)
+  mutating func checkRules(_ root: SchemaNode) {
+    checkRules(root, occurrences: 1, uncorrelatedList: nil)
     guard totalCost > Self.schemaCostMax else { return }
     for (path, _) in expensive.sorted(by: { $0.cost > $1.cost }).prefix(Self.contributorsMax) {
       let detail =
@@ -37,29 +37,29 @@ struct RuleDefinitionCheck {
 
   /// `occurrences` is the maximum number of such values in an object, or nil if it is unbounded.
   /// `uncorrelatedList` is the outermost enclosing list whose items have no keys.
-  private mutating func check(_ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?) {
+  private mutating func checkRules(_ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?) {
     guard node.features.contains(.rules) else { return }
-    func times(_ keyword: String) -> Double? {
-      occurrences.flatMap { outer in node.source.count(keyword).map { outer * Double($0) } }
+    func multipliedOccurrences(_ keyword: String) -> Double? {
+      occurrences.flatMap { outer in node.source.countKeyword(keyword).map { outer * Double($0) } }
     }
     if let entries = node.entries {
       findings.path.push(.field("additionalProperties"))
-      check(entries, occurrences: times("maxProperties"), uncorrelatedList: uncorrelatedList)
+      checkRules(entries, occurrences: multipliedOccurrences("maxProperties"), uncorrelatedList: uncorrelatedList)
       findings.path.pop()
     }
     for (name, _) in node.source.properties {
       guard let property = node.properties[name] else { continue }
       findings.path.push(.field("properties"))
       findings.path.push(.key(name))
-      check(property, occurrences: occurrences, uncorrelatedList: uncorrelatedList)
+      checkRules(property, occurrences: occurrences, uncorrelatedList: uncorrelatedList)
       findings.path.pop()
       findings.path.pop()
     }
     if let items = node.items {
       let enclosingList: String? = if case .map = node.listKind { nil } else { findings.path.text }
       findings.path.push(.field("items"))
-      check(
-        items, occurrences: times("maxItems"), uncorrelatedList: uncorrelatedList ?? enclosingList)
+      checkRules(
+        items, occurrences: multipliedOccurrences("maxItems"), uncorrelatedList: uncorrelatedList ?? enclosingList)
       findings.path.pop()
     }
     guard let rules = node.rules?.value else { return }
@@ -67,55 +67,55 @@ struct RuleDefinitionCheck {
     let occurrencesMax = Double(RuleTypeInfo.requestBytesMax / ((shape?.bytesMin ?? 1) + 1))
     for (index, rule) in rules.enumerated() {
       findings.path.push(.field("x-kubernetes-validations[\(index)]"))
-      check("rule", rule.test, of: rule, shape, occurrences: occurrences ?? occurrencesMax)
+      checkCompiledExpression("rule", rule.test, of: rule, shape, occurrences: occurrences ?? occurrencesMax)
       if case .success = rule.test, let message = rule.message {
-        check("messageExpression", message, of: rule, shape, occurrences: 1)
+        checkCompiledExpression("messageExpression", message, of: rule, shape, occurrences: 1)
       }
       checkOldSelf(in: rule, uncorrelatedList: uncorrelatedList)
       findings.path.pop()
     }
   }
 
-  private mutating func check(
+  private mutating func checkCompiledExpression(
     _ field: String, _ compiled: Result<CELExpression, ValidationRule.CompileFailure>,
     of rule: ValidationRule, _ shape: RuleTypeInfo?,
     occurrences: Double
   ) {
     switch compiled {
     case .failure(let failure):
-      guard reject(rule.source.text(field)) else { return }
+      guard recordRejection(rule.source.stringMember(field)) else { return }
       findings.report(.invalid, field, value: Self.goText(of: rule.source), failure.text)
     case .success(let expression):
       let bounds = shape.map { ["self": $0.bound, "oldSelf": $0.bound] } ?? [:]
       let cost = Double(expression.estimatedCost(within: bounds)) * occurrences
       if cost > Self.ruleCostMax {
-        guard reject(rule.source.text(field)) else { return }
+        guard recordRejection(rule.source.stringMember(field)) else { return }
         findings.report(
           .forbidden, field,
           Self.overBudgetMessage(of: "estimated \(field) cost", by: cost / Self.ruleCostMax)
         )
       }
       totalCost += cost
-      if cost >= Self.schemaCostMax / 100 { expensive.append((findings.path.text(field), cost)) }
+      if cost >= Self.schemaCostMax / 100 { expensive.append((findings.path.textAppending(field), cost)) }
     }
   }
 
   private mutating func checkOldSelf(in rule: ValidationRule, uncorrelatedList: String?) {
-    let text = rule.source.text("rule")
+    let text = rule.source.stringMember("rule")
     if rule.isTransition {
-      guard let uncorrelatedList, reject(text) else { return }
-      findings.invalid(
+      guard let uncorrelatedList, recordRejection(text) else { return }
+      findings.reportInvalid(
         "rule", text,
         "oldSelf cannot be used on the uncorrelatable portion of the schema within "
           + uncorrelatedList)
-    } else if let flag = rule.source["optionalOldSelf"]?.bool, reject(text) {
+    } else if let flag = rule.source["optionalOldSelf"]?.bool, recordRejection(text) {
       findings.report(
         .invalid, "optionalOldSelf", value: "\(flag)",
         "may not be set if oldSelf is not used in rule")
     }
   }
 
-  private mutating func reject(_ expression: String) -> Bool {
+  private mutating func recordRejection(_ expression: String) -> Bool {
     rejectedExpressions.insert(expression)
     return !tolerated.contains(expression)
   }
@@ -132,11 +132,11 @@ struct RuleDefinitionCheck {
 
   /// Returns a rule as Go prints its struct, but with values where Go shows addresses.
   private static func goText(of rule: JSONObject) -> String {
-    func text(_ field: String) -> String { GoText.quoted(rule.text(field)) }
-    func pointer(_ field: String) -> String { rule[field].map(GoText.value) ?? "nil" }
-    return "apiextensions.ValidationRule{Rule:\(text("rule")), Message:\(text("message")), "
-      + "MessageExpression:\(text("messageExpression")), "
-      + "Reason:(*apiextensions.FieldValueErrorReason)(\(pointer("reason"))), "
-      + "FieldPath:\(text("fieldPath")), OptionalOldSelf:(*bool)(\(pointer("optionalOldSelf")))}"
+    func quotedField(_ field: String) -> String { GoStringFormatting.quoted(rule.stringMember(field)) }
+    func pointerFieldText(_ field: String) -> String { rule[field].map(GoStringFormatting.goSyntax) ?? "nil" }
+    return "apiextensions.ValidationRule{Rule:\(quotedField("rule")), Message:\(quotedField("message")), "
+      + "MessageExpression:\(quotedField("messageExpression")), "
+      + "Reason:(*apiextensions.FieldValueErrorReason)(\(pointerFieldText("reason"))), "
+      + "FieldPath:\(quotedField("fieldPath")), OptionalOldSelf:(*bool)(\(pointerFieldText("optionalOldSelf")))}"
   }
 }

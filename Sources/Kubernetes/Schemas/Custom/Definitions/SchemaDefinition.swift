@@ -4,7 +4,7 @@ public import Objects
 
 /// Validates the schema of a CustomResourceDefinition before it is stored, in the same order and
 /// with the same messages as Kubernetes: structure, defaults, keywords, then rules.
-public enum SchemaDefinition {
+public enum SchemaDefinitionValidator {
   /// `path` is the path of `openAPIV3Schema`. `stored` are the schemas of the definition that an
   /// update replaces. Errors that they already had are tolerated, because older releases validated
   /// less.
@@ -29,16 +29,16 @@ public enum SchemaDefinition {
     if schema["nullable"] == true {
       findings.report(.forbidden, "nullable", "nullable cannot be true at the root")
     }
-    var keywords = KeywordCheck(at: path)
+    var keywords = KeywordValidator(at: path)
     keywords.check(schema, isRoot: true)
-    var errors = keywords.hasUnsupported ? [] : StructureCheck.errors(in: schema, at: path)
+    var errors = keywords.hasUnsupported ? [] : StructuralSchemaValidator.errors(in: schema, at: path)
     guard errors.isEmpty, !keywords.hasUnsupported else {
       return (findings.errors + errors + keywords.findings.errors, [])
     }
     let root = SchemaNode(schema, isRoot: true)
-    errors = findings.errors + DefaultsCheck.errors(in: root, at: path) + keywords.findings.errors
-    var rules = RuleDefinitionCheck(at: path, tolerating: tolerated)
-    if errors.isEmpty { rules.check(root) }
+    errors = findings.errors + DefaultsValidator.errors(in: root, at: path) + keywords.findings.errors
+    var rules = RuleDefinitionValidator(at: path, tolerating: tolerated)
+    if errors.isEmpty { rules.checkRules(root) }
     return (errors + rules.findings.errors, rules.rejectedExpressions)
   }
 
@@ -53,13 +53,13 @@ public enum SchemaDefinition {
       "additionalProperties", "x-kubernetes-embedded-resource", "x-kubernetes-int-or-string",
       "x-kubernetes-list-type", "x-kubernetes-map-type",
     ]
-    if !["", "object"].contains(schema.text("type")) {
-      findings.invalid(
-        "type", schema.text("type"),
+    if !["", "object"].contains(schema.stringMember("type")) {
+      findings.reportInvalid(
+        "type", schema.stringMember("type"),
         "only \"object\" is allowed as the type at the root of the schema if the status "
           + "subresource is enabled")
-    } else if let keyword = forbiddenKeywords.first(where: schema.has) {
-      findings.invalid(
+    } else if let keyword = forbiddenKeywords.first(where: schema.hasKeyword) {
+      findings.reportInvalid(
         "", keyword,
         "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum "
           + "MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items "
@@ -73,7 +73,7 @@ public enum SchemaDefinition {
 extension JSONObject {
   /// Returns whether a keyword is set. Go's structs do not distinguish an empty value from a
   /// missing one.
-  func has(_ keyword: String) -> Bool {
+  func hasKeyword(_ keyword: String) -> Bool {
     guard let value = self[keyword], !value.isNull else { return false }
     return ["default", "not", "items", "additionalProperties", "additionalItems"].contains(keyword)
       || ![false, "", [], [:]].contains(value)
@@ -86,7 +86,7 @@ extension JSONObject {
   /// The schemas under `allOf`, `anyOf`, `oneOf` and `not`, with their paths.
   var branches: [(place: String, schema: JSONObject)] {
     ["allOf", "anyOf", "oneOf"].flatMap { keyword in
-      list(keyword).enumerated().map { ("\(keyword)[\($0)]", $1.object ?? JSONObject()) }
+      arrayMember(keyword).enumerated().map { ("\(keyword)[\($0)]", $1.object ?? JSONObject()) }
     } + (self["not"]?.object.map { [("not", $0)] } ?? [])
   }
 }

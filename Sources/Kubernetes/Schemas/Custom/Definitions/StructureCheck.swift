@@ -5,7 +5,7 @@ import Regex
 
 /// Checks that a schema is structural: each field has a type outside `allOf`, `anyOf`, `oneOf` and
 /// `not`, and those keywords only restrict values. Pruning and defaulting rely on this.
-struct StructureCheck {
+struct StructuralSchemaValidator {
   private var findings: FieldErrorCollector
   /// The patterns already validated. Large definitions repeat a few patterns hundreds of times.
   private var validPatterns: Set<String> = []
@@ -18,15 +18,15 @@ struct StructureCheck {
 
   /// Returns the errors, sorted by their text.
   static func errors(in schema: JSONObject, at path: String) -> [FieldError] {
-    var check = StructureCheck(findings: FieldErrorCollector(at: path))
+    var check = StructuralSchemaValidator(findings: FieldErrorCollector(at: path))
     check.check(schema, .root)
     for (location, branch) in schema.branches {
-      check.checkDeclared(branch, at: "\(path).\(location)", in: schema)
+      check.checkFieldsAreDeclared(branch, at: "\(path).\(location)", in: schema)
     }
     return check.findings.errors.sorted { Bytes($0.description) < Bytes($1.description) }
   }
 
-  private mutating func within(_ parts: FieldPath.Part..., body: (inout Self) -> Void) {
+  private mutating func withPath(_ parts: FieldPath.Part..., body: (inout Self) -> Void) {
     for part in parts { findings.path.push(part) }
     body(&self)
     for _ in parts { findings.path.pop() }
@@ -34,20 +34,20 @@ struct StructureCheck {
 
   private mutating func check(_ schema: JSONObject, _ level: Level) {
     if let items = schema["items"]?.object {
-      within(.field("items")) { $0.check(items, .item) }
+      withPath(.field("items")) { $0.check(items, .item) }
     } else if schema["type"] == "array" {
       findings.report(.required, "items", "must be specified")
     }
     for (name, property) in schema.properties {
-      within(.field("properties"), .key(name)) { $0.check(property, .field) }
+      withPath(.field("properties"), .key(name)) { $0.check(property, .field) }
     }
-    if level == .root, schema.has("additionalProperties") {
+    if level == .root, schema.hasKeyword("additionalProperties") {
       findings.report(.forbidden, "additionalProperties", "must not be used at the root")
     }
     if let entries = schema["additionalProperties"]?.object {
-      within(.field("additionalProperties")) { $0.check(entries, .field) }
+      withPath(.field("additionalProperties")) { $0.check(entries, .field) }
     }
-    checkRestrictions(of: schema, mayBeIntOrString: true)
+    checkLogicalJunctors(of: schema, mayBeIntOrString: true)
     checkType(of: schema, level)
     if level == .root || schema[Self.embedded] == true { checkResource(schema, level) }
   }
@@ -57,7 +57,7 @@ struct StructureCheck {
   private static let intOrString = "x-kubernetes-int-or-string"
 
   private mutating func checkType(of schema: JSONObject, _ level: Level) {
-    let type = schema.text("type")
+    let type = schema.stringMember("type")
     let isIntOrString = schema[Self.intOrString] == true
     for keyword in [Self.preserving, Self.embedded] where isIntOrString && schema[keyword] == true {
       findings.report(
@@ -73,14 +73,14 @@ struct StructureCheck {
 
   private mutating func checkResource(_ schema: JSONObject, _ level: Level) {
     for (name, expected) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
-      guard let field = schema["properties"]?[name]?.object, field.text("type") != expected else {
+      guard let field = schema["properties"]?[name]?.object, field.stringMember("type") != expected else {
         continue
       }
-      findings.invalid("properties[\(name)].type", field.text("type"), "must be \(expected)")
+      findings.reportInvalid("properties[\(name)].type", field.stringMember("type"), "must be \(expected)")
     }
     if level == .root, let metadata = schema["properties"]?["metadata"]?.object {
       let allowed = ["type", "default", "properties", "example", "externalDocs"]
-      if metadata.members.contains(where: { !allowed.contains($0.name) && metadata.has($0.name) })
+      if metadata.members.contains(where: { !allowed.contains($0.name) && metadata.hasKeyword($0.name) })
         || metadata.properties.contains(where: { !["name", "generateName"].contains($0.name) })
       {
         findings.report(
@@ -90,11 +90,11 @@ struct StructureCheck {
       }
     }
     guard schema[Self.embedded] == true else { return }
-    if schema.has("additionalProperties") {
+    if schema.hasKeyword("additionalProperties") {
       findings.report(
         .forbidden, "additionalProperties", "must not be used if \(Self.embedded) is set")
     }
-    if schema[Self.preserving] != true, !schema.has("properties") {
+    if schema[Self.preserving] != true, !schema.hasKeyword("properties") {
       findings.report(
         .required, "properties",
         "must not be empty if \(Self.embedded) is true without \(Self.preserving)")
@@ -105,14 +105,14 @@ struct StructureCheck {
 
   /// A branch may specify types only as `anyOf: [integer, string]`, either on a node or in the
   /// first entry of its `allOf`.
-  private mutating func checkRestrictions(
+  private mutating func checkLogicalJunctors(
     of schema: JSONObject, mayBeIntOrString: Bool, isBranch: Bool = false
   ) {
     let isIntOrString =
       mayBeIntOrString && schema["anyOf"] == [["type": "integer"], ["type": "string"]]
     for (location, branch) in schema.branches where !(isIntOrString && location.hasPrefix("anyOf"))
     {
-      within(.field(location)) {
+      withPath(.field(location)) {
         $0.checkBranch(branch, mayBeIntOrString: !isBranch && location == "allOf[0]")
       }
     }
@@ -121,7 +121,7 @@ struct StructureCheck {
       _ = try Pattern(pattern)
       validPatterns.insert(pattern)
     } catch {
-      findings.invalid(
+      findings.reportInvalid(
         "pattern", pattern, "must be a valid regular expression, but isn't: \(error)")
     }
   }
@@ -135,12 +135,12 @@ struct StructureCheck {
   ]
 
   private mutating func checkBranch(_ branch: JSONObject, mayBeIntOrString: Bool = false) {
-    checkRestrictions(of: branch, mayBeIntOrString: mayBeIntOrString, isBranch: true)
-    if let items = branch["items"]?.object { within(.field("items")) { $0.checkBranch(items) } }
+    checkLogicalJunctors(of: branch, mayBeIntOrString: mayBeIntOrString, isBranch: true)
+    if let items = branch["items"]?.object { withPath(.field("items")) { $0.checkBranch(items) } }
     for (name, property) in branch.properties {
-      within(.field("properties"), .key(name)) { $0.checkBranch(property) }
+      withPath(.field("properties"), .key(name)) { $0.checkBranch(property) }
     }
-    for member in branch.members where branch.has(member.name) {
+    for member in branch.members where branch.hasKeyword(member.name) {
       guard let state = Self.forbiddenInBranches[member.name] else { continue }
       findings.report(.forbidden, member.name, "must be \(state) to be structural")
     }
@@ -152,23 +152,23 @@ struct StructureCheck {
 
   /// A branch of the root may reference only fields that are declared outside it. Kubernetes does
   /// not require this of deeper branches, and definitions rely on that.
-  private mutating func checkDeclared(
+  private mutating func checkFieldsAreDeclared(
     _ branch: JSONObject, at location: String, in schema: JSONObject?
   ) {
     guard let schema else {
       return findings.report(.required, "", "because it is defined in \(location)")
     }
     for inner in branch.branches {
-      checkDeclared(inner.schema, at: "\(location).\(inner.place)", in: schema)
+      checkFieldsAreDeclared(inner.schema, at: "\(location).\(inner.place)", in: schema)
     }
     if let items = branch["items"]?.object {
-      within(.field("items")) {
-        $0.checkDeclared(items, at: "\(location).items", in: schema["items"]?.object)
+      withPath(.field("items")) {
+        $0.checkFieldsAreDeclared(items, at: "\(location).items", in: schema["items"]?.object)
       }
     }
     for (name, property) in branch.properties {
-      within(.field("properties"), .key(name)) {
-        $0.checkDeclared(
+      withPath(.field("properties"), .key(name)) {
+        $0.checkFieldsAreDeclared(
           property, at: "\(location).properties[\(name)]", in: schema["properties"]?[name]?.object)
       }
     }
@@ -178,11 +178,11 @@ struct StructureCheck {
 extension FieldErrorCollector {
   /// Reports an error if the schema's type is missing or is not the expected one.
   mutating func requireType(_ expected: String, of schema: JSONObject, _ condition: String) {
-    let type = schema.text("type")
+    let type = schema.stringMember("type")
     if type.isEmpty {
       report(.required, "type", "must be \(expected) \(condition)")
     } else if type != expected {
-      invalid("type", type, "must be \(expected) \(condition)")
+      reportInvalid("type", type, "must be \(expected) \(condition)")
     }
   }
 }

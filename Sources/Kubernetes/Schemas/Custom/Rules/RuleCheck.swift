@@ -4,12 +4,12 @@ import JSON
 import Objects
 
 /// Runs the rules of a schema on a value, within Kubernetes' budgets.
-struct RuleCheck {
+struct RuleEvaluator {
   private(set) var errors: [FieldError] = []
   /// The rule failures on values that an update did not change.
   private(set) var warnings: [String] = []
   var path = FieldPath()
-  private var budget = RuleCheck.objectCostMax
+  private var budget = RuleEvaluator.objectCostMax
   /// A constant rule costs nothing, so the number of evaluations has a limit too.
   private var evaluationsLeft = 1_000_000
   /// Whether a budget is exhausted, after which no more rules run.
@@ -21,42 +21,42 @@ struct RuleCheck {
 
   /// The old or the new value in an update. It is converted to a CEL value for the first rule that
   /// needs it, and nested rules reuse parts of that conversion.
-  private struct Operand {
+  private struct RuleInput {
     let json: JSONValue
     var converted: Value?
 
-    mutating func value(_ node: SchemaNode) -> Value {
+    mutating func celValue(_ node: SchemaNode) -> Value {
       let value = converted ?? node.ruleValue(of: json)
       converted = value
       return value
     }
 
-    func member(_ name: String, of node: SchemaNode) -> Operand? {
+    func member(_ name: String, of node: SchemaNode) -> RuleInput? {
       guard let value = json[name], !value.isNull else { return nil }
       guard case .map(let map)? = converted, !(node.isResource && name == "metadata"),
-        let key = node.entries == nil ? RuleNames.identifiers(of: name).first : name
-      else { return Operand(json: value) }
-      return Operand(json: value, converted: map[Value(key)])
+        let key = node.entries == nil ? PropertyNameEscaping.identifiers(of: name).first : name
+      else { return RuleInput(json: value) }
+      return RuleInput(json: value, converted: map[Value(key)])
     }
   }
 
-  mutating func check(_ value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode) {
-    check(Operand(json: value), old.map { Operand(json: $0) }, node, isInUnchangedList: false)
+  mutating func evaluateRules(_ value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode) {
+    evaluateRules(RuleInput(json: value), old.map { RuleInput(json: $0) }, node, isInUnchangedList: false)
   }
 
-  private mutating func check(
-    _ new: Operand, _ old: Operand?, _ node: SchemaNode, isInUnchangedList: Bool
+  private mutating func evaluateRules(
+    _ new: RuleInput, _ old: RuleInput?, _ node: SchemaNode, isInUnchangedList: Bool
   ) {
     guard node.features.contains(.rules), !new.json.isNull else { return }
     var (new, old) = (new, old)
     for rule in node.rules?.value ?? [] where !isStopped {
       guard old != nil || !rule.isTransition || rule.hasOptionalOldSelf else { continue }
-      var variables = ["self": new.value(node)]
+      var variables = ["self": new.celValue(node)]
       if rule.isTransition || rule.message != nil {
-        let value = old?.value(node)
+        let value = old?.celValue(node)
         variables["oldSelf"] = rule.hasOptionalOldSelf ? .optional(value) : value
       }
-      guard let error = failure(of: rule, variables, node) else { continue }
+      guard let error = violation(of: rule, variables, node) else { continue }
       if rule.isTransition || !(isInUnchangedList || new.json == old?.json) {
         record(error)
       } else if warnings.count < FieldErrorCollector.errorsMax {
@@ -64,30 +64,30 @@ struct RuleCheck {
       }
     }
     for field in new.json.object?.members ?? [] where !isStopped {
-      guard let (schema, part) = node.member(field.name), schema.features.contains(.rules),
+      guard let (schema, part) = node.memberSchema(field.name), schema.features.contains(.rules),
         let member = new.member(field.name, of: node)
       else { continue }
       path.push(part)
-      check(member, old?.member(field.name, of: node), schema, isInUnchangedList: isInUnchangedList)
+      evaluateRules(member, old?.member(field.name, of: node), schema, isInUnchangedList: isInUnchangedList)
       path.pop()
     }
     guard let items = new.json.array, let schema = node.items, schema.features.contains(.rules)
     else { return }
-    let counterparts = ListItemIdentity.counterparts(of: items, in: old?.json, node)
+    let counterparts = ListItemIdentity.correspondingOldItems(of: items, in: old?.json, node)
     let isUnchanged = isInUnchangedList || new.json == old?.json
     let converted: [Value]? = if case .list(let list)? = new.converted { list.items } else { nil }
     for (index, item) in items.enumerated() where !isStopped {
       path.push(.index(index))
-      check(
-        Operand(json: item, converted: converted?[index]),
-        counterparts?[index].map { Operand(json: $0) }, schema, isInUnchangedList: isUnchanged)
+      evaluateRules(
+        RuleInput(json: item, converted: converted?[index]),
+        counterparts?[index].map { RuleInput(json: $0) }, schema, isInUnchangedList: isUnchanged)
       path.pop()
     }
   }
 
   /// Returns the error for a rule that evaluates to false. Compile and evaluation errors are
   /// recorded immediately, because ratcheting does not apply to them.
-  private mutating func failure(
+  private mutating func violation(
     of rule: ValidationRule, _ variables: [String: Value], _ node: SchemaNode
   )
     -> FieldError?
@@ -96,18 +96,18 @@ struct RuleCheck {
     switch rule.test {
     case .success(let expression): test = expression
     case .failure(let compileFailure):
-      record(error(.invalid, "rule compile error: \(compileFailure.text)", node))
+      record(makeRuleError(.invalid, "rule compile error: \(compileFailure.text)", node))
       return nil
     }
     do {
       if case .bool(true) = try evaluate(test, variables) { return nil }
     } catch {
-      record(self.error(.invalid, explanation(of: error, in: rule), node))
+      record(self.makeRuleError(.invalid, explanation(of: error, in: rule), node))
       return nil
     }
     let staticMessage =
-      rule.source.text("message").isEmpty ? "failed rule: \(rule.title)" : rule.title
-    return error(
+      rule.source.stringMember("message").isEmpty ? "failed rule: \(rule.title)" : rule.title
+    return makeRuleError(
       rule.errorType, message(of: rule, variables) ?? staticMessage, node, at: rule.fieldPath)
   }
 
@@ -167,10 +167,10 @@ struct RuleCheck {
   }
 
   /// Creates a rule error. It shows the type of the value, never the value itself.
-  private func error(
+  private func makeRuleError(
     _ type: FieldError.ErrorType, _ detail: String, _ node: SchemaNode, at field: String = ""
   ) -> FieldError {
-    let location = path.text(field)
+    let location = path.textAppending(field)
     return FieldError(
       path: location.isEmpty ? FieldPath.rootText : location, type: type,
       value: type == .invalid || type == .duplicate ? "\"\(node.type?.rawValue ?? "")\"" : nil,

@@ -30,33 +30,33 @@ struct RuleTypeInfo {
       self.init(.dyn, count: Self.textBytesMax(schema), bytesMin: 1)
       return
     }
-    switch SchemaNode.JSONType(rawValue: schema.text("type")) {
+    switch SchemaNode.JSONType(rawValue: schema.stringMember("type")) {
     case nil: return nil
     case .boolean: self.init(.bool, bytesMin: 4)
     case .integer: self.init(.int, bytesMin: 1)
     case .number: self.init(.double, bytesMin: 1)
-    case .string: self = Self.ofString(schema)
+    case .string: self = Self.forStringSchema(schema)
     case .array:
       guard let item = schema["items"]?.object.flatMap({ Self($0, name: name + ".@idx") })
       else { return nil }
-      let count = schema.count("maxItems") ?? (Self.requestBytesMax - 2) / (item.bytesMin + 1)
+      let count = schema.countKeyword("maxItems") ?? (Self.requestBytesMax - 2) / (item.bytesMin + 1)
       self.init(.list(item.type), SizeBound(count: count, item: item.bound), bytesMin: 2)
     case .object:
       guard let entries = schema["additionalProperties"]?.object else {
-        self = Self.ofObject(schema, isRoot: isRoot, name: name)
+        self = Self.forObjectSchema(schema, isRoot: isRoot, name: name)
         return
       }
       guard let entry = Self(entries, name: name + ".@elem") else { return nil }
-      let count = schema.count("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
+      let count = schema.countKeyword("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
       // A schema cannot bound keys. Kubernetes counts them as empty, and definitions rely on that.
       let bound = SizeBound(count: count, item: entry.bound, key: SizeBound(count: 0))
       self.init(.map(.string, entry.type), bound, bytesMin: 2)
     }
   }
 
-  private static func ofString(_ schema: JSONObject) -> RuleTypeInfo {
-    switch schema.text("format") {
-    case "byte": Self(.bytes, count: schema.count("maxLength") ?? requestBytesMax - 2, bytesMin: 2)
+  private static func forStringSchema(_ schema: JSONObject) -> RuleTypeInfo {
+    switch schema.stringMember("format") {
+    case "byte": Self(.bytes, count: schema.countKeyword("maxLength") ?? requestBytesMax - 2, bytesMin: 2)
     case "duration": Self(.duration, bytesMin: 3)
     case "date": Self(.timestamp, bytesMin: 12)
     case "date-time": Self(.timestamp, bytesMin: 21)
@@ -66,16 +66,16 @@ struct RuleTypeInfo {
 
   private static func textBytesMax(_ schema: JSONObject) -> UInt64 {
     // A character takes up to four bytes.
-    if let length = schema.count("maxLength") { return min(length, .max / 4) * 4 }
-    return schema.strings("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax - 2
+    if let length = schema.countKeyword("maxLength") { return min(length, .max / 4) * 4 }
+    return schema.stringArrayMember("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax - 2
   }
 
-  private static func ofObject(_ schema: JSONObject, isRoot: Bool, name: String) -> RuleTypeInfo {
+  private static func forObjectSchema(_ schema: JSONObject, isRoot: Bool, name: String) -> RuleTypeInfo {
     var properties = schema["properties"]?.object ?? JSONObject()
     if isRoot || schema["x-kubernetes-embedded-resource"] == true {
       properties = withResourceFields(properties)
     }
-    let required = Set(schema.strings("required"))
+    let required = Set(schema.stringArrayMember("required"))
     var types: [String: CELType] = [:]
     var bounds: [String: SizeBound] = [:]
     var bytesMin: UInt64 = 2
@@ -83,7 +83,7 @@ struct RuleTypeInfo {
       guard
         let field = property.value.object.flatMap({ Self($0, name: "\(name).\(property.name)") })
       else { continue }
-      for identifier in RuleNames.identifiers(of: property.name) {
+      for identifier in PropertyNameEscaping.identifiers(of: property.name) {
         (types[identifier], bounds[identifier]) = (field.type, field.bound)
       }
       if required.contains(property.name), property.value["default"] == nil {
@@ -108,11 +108,11 @@ struct RuleTypeInfo {
 
 extension JSONObject {
   /// Returns a keyword such as `maxItems`. A negative one counts as 0.
-  func count(_ keyword: String) -> UInt64? { self[keyword]?.int64.map(UInt64.init(clamping:)) }
+  func countKeyword(_ keyword: String) -> UInt64? { self[keyword]?.int64.map(UInt64.init(clamping:)) }
 }
 
 /// Escapes property names as CEL identifiers: `a-b` becomes `a__dash__b`.
-enum RuleNames {
+enum PropertyNameEscaping {
   private static let reserved: Set = [
     "true", "false", "null", "in", "as", "break", "const", "continue", "else", "for", "function",
     "if", "import", "let", "loop", "package", "namespace", "return", "var", "void", "while",

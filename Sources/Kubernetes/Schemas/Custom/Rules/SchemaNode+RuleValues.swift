@@ -10,11 +10,11 @@ extension SchemaNode {
       return type == .number
         ? .double(number.double ?? .nan) : Value(json: value.withNormalizedInteger)
     case .string(let text):
-      return (isIntOrString ? nil : constraints?.format?.checked.value(of: text)) ?? Value(text)
+      return (isIntOrString ? nil : constraints?.format?.checked.typedValue(of: text)) ?? Value(text)
     case .array(let elements):
       guard let items else { return Value(json: value) }
       var kind = listKind
-      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(RuleNames.identifiers)) }
+      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(PropertyNameEscaping.identifiers)) }
       return .list(ValueList(elements.map(items.ruleValue), kind: kind))
     case .object(let object):
       if let entries {
@@ -24,7 +24,7 @@ extension SchemaNode {
       // A field that is null counts as absent.
       let fields = object.members.filter { !$0.value.isNull }.flatMap { member in
         let value = ruleValue(of: member)
-        let identifiers = RuleNames.identifiers(of: member.name)
+        let identifiers = PropertyNameEscaping.identifiers(of: member.name)
         return (identifiers.isEmpty ? [member.name] : identifiers).map { (name: $0, value: value) }
       }
       return .map(ValueMap(fields: fields))

@@ -16,7 +16,7 @@ public enum SchemaPath {
     var (path, schema, rest) = (FieldPath(), schema, text[...])
     while let character = rest.popFirst() {
       guard character != "[" || allowsBrackets else { return .failure(.brackets) }
-      guard let name = character == "." ? plain(&rest) : character == "[" ? quoted(&rest) : nil
+      guard let name = character == "." ? parseUnquotedName(&rest) : character == "[" ? parseQuotedName(&rest) : nil
       else {
         return .failure(.syntax)
       }
@@ -29,13 +29,13 @@ public enum SchemaPath {
     return .success((path.text, schema))
   }
 
-  private static func plain(_ rest: inout Substring) -> String? {
+  private static func parseUnquotedName(_ rest: inout Substring) -> String? {
     let name = rest.prefix { !".[]".contains($0) }
     rest = rest[name.endIndex...]
     return name.isEmpty ? nil : String(name)
   }
 
-  private static func quoted(_ rest: inout Substring) -> String? {
+  private static func parseQuotedName(_ rest: inout Substring) -> String? {
     guard rest.popFirst() == "'" else { return nil }
     var name = ""
     while let character = rest.popFirst() {

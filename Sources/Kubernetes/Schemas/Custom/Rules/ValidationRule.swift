@@ -18,9 +18,9 @@ struct ValidationRule: Sendable {
   }
 
   /// Compiles the rules of one schema, excluding those of nested schemas.
-  static func all(of schema: JSONObject, isRoot: Bool) -> [ValidationRule] {
+  static func compileRules(of schema: JSONObject, isRoot: Bool) -> [ValidationRule] {
     let type = RuleTypeInfo(schema, isRoot: isRoot)?.type
-    return schema.list("x-kubernetes-validations").map {
+    return schema.arrayMember("x-kubernetes-validations").map {
       ValidationRule($0.object ?? JSONObject(), on: type, schema)
     }
   }
@@ -38,7 +38,7 @@ struct ValidationRule: Sendable {
       let old = source["optionalOldSelf"] == true ? .optional(type) : type
       do {
         let expression = try CELExpression(
-          source.text(field), variables: ["self": type, "oldSelf": old])
+          source.stringMember(field), variables: ["self": type, "oldSelf": old])
         return expression.type == result
           ? .success(expression) : .failure(CompileFailure(text: wrongTypeMessage))
       } catch {
@@ -49,13 +49,13 @@ struct ValidationRule: Sendable {
     test = compile(
       "rule", to: .bool, "compilation failed", "cel expression must evaluate to a bool")
     message =
-      source.text("messageExpression").isEmpty
+      source.stringMember("messageExpression").isEmpty
       ? nil
       : compile(
         "messageExpression", to: .string, "messageExpression compilation failed",
         "messageExpression must evaluate to a string")
     fieldPath =
-      switch SchemaPath.resolve(source.text("fieldPath"), in: schema) {
+      switch SchemaPath.resolve(source.stringMember("fieldPath"), in: schema) {
       case .success(let found): found.path
       case .failure: ""
       }
@@ -70,10 +70,10 @@ struct ValidationRule: Sendable {
 
   /// The name of the rule in errors: its message, or otherwise its expression.
   var title: String {
-    String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed)
+    String(source.stringMember(source.stringMember("message").isEmpty ? "rule" : "message").trimmed)
   }
 
-  var errorType: FieldError.ErrorType { Self.reasons[source.text("reason")] ?? .invalid }
+  var errorType: FieldError.ErrorType { Self.reasons[source.stringMember("reason")] ?? .invalid }
 
   static let reasons: [String: FieldError.ErrorType] = [
     "FieldValueDuplicate": .duplicate, "FieldValueForbidden": .forbidden,

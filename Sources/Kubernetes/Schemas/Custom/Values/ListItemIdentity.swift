@@ -6,7 +6,7 @@ import Objects
 /// Matches the items of a set or a map list by their identity (`x-kubernetes-list-type`).
 enum ListItemIdentity {
   /// Returns an error for the second occurrence of each duplicate identity.
-  static func duplicates(in value: JSONValue, _ root: SchemaNode) -> [FieldError] {
+  static func duplicateErrors(in value: JSONValue, _ root: SchemaNode) -> [FieldError] {
     var findings = FieldErrorCollector()
     root.visit(value, having: .uniqueItems, &findings) { value, node, findings in
       guard node.listKind != .atomic, let items = value.array, items.count > 1 else { return }
@@ -15,7 +15,7 @@ enum ListItemIdentity {
         let identity = identity(of: item, in: node)
         counts[identity, default: 0] += 1
         guard counts[identity] == 2 else { continue }
-        findings.within(.index(index)) { $0.report(.duplicate, value: GoText.value(identity)) }
+        findings.withPath(.index(index)) { $0.report(.duplicate, value: GoStringFormatting.goSyntax(identity)) }
       }
     }
     return findings.errors
@@ -23,7 +23,7 @@ enum ListItemIdentity {
 
   /// Returns, for each item, the item with the same keys in the old list. Returns nil unless the
   /// list is a map list.
-  static func counterparts(of items: [JSONValue], in old: JSONValue?, _ node: SchemaNode)
+  static func correspondingOldItems(of items: [JSONValue], in old: JSONValue?, _ node: SchemaNode)
     -> [JSONValue?]?
   {
     guard case .map = node.listKind, let old = old?.array else { return nil }

@@ -4,7 +4,7 @@ import Objects
 
 /// Removes the fields that a schema does not declare. Each step returns nil for an unchanged value,
 /// so that an object without unknown fields is not copied.
-struct Pruning {
+struct UnknownFieldPruner {
   private(set) var unknownFields: [String] = []
   private var path = FieldPath()
 
@@ -14,7 +14,7 @@ struct Pruning {
 
   /// `isPreserved` is passed on from a list that preserves unknown fields to its items.
   mutating func prune(_ value: JSONValue, _ node: SchemaNode, isPreserved: Bool = false)
-    throws(UndecodableMetadata) -> JSONValue?
+    throws(UndecodableMetadataError) -> JSONValue?
   {
     let isPreserved = isPreserved || node.preservesUnknownFields
     switch value {
@@ -57,13 +57,13 @@ struct Pruning {
   }
 
   private mutating func action(of member: JSONObject.Member, in node: SchemaNode, isPreserved: Bool)
-    throws(UndecodableMetadata) -> Action
+    throws(UndecodableMetadataError) -> Action
   {
     if node.isResource {
       if member.name == "metadata" { return try action(ofMetadata: member.value, node) }
       if member.name == "apiVersion" || member.name == "kind" {
         guard member.value.string == nil, !node.isRoot else { return .keep }
-        throw undecodable(member.value, "must be a string")
+        throw undecodableError(member.value, "must be a string")
       }
     }
     let property = node.properties[member.name]
@@ -87,38 +87,38 @@ struct Pruning {
   private static let objectMeta = Schema.kubernetes.type("meta.v1.ObjectMeta")
 
   private mutating func action(ofMetadata value: JSONValue, _ node: SchemaNode)
-    throws(UndecodableMetadata) -> Action
+    throws(UndecodableMetadataError) -> Action
   {
     guard let type = Self.objectMeta else { preconditionFailure("the API has ObjectMeta") }
     guard !value.isNull else { return .drop }
-    func failure(_ text: String) -> UndecodableMetadata {
-      node.isRoot ? UndecodableMetadata(text: text) : undecodable(value, text)
+    func metadataError(_ text: String) -> UndecodableMetadataError {
+      node.isRoot ? UndecodableMetadataError(text: text) : undecodableError(value, text)
     }
     guard let original = value.object else {
-      throw failure("json: cannot unmarshal \(value.goKind) into Go value of type v1.ObjectMeta")
+      throw metadataError("json: cannot unmarshal \(value.goKind) into Go value of type v1.ObjectMeta")
     }
     var metadata = original
-    let problems = SchemaCheck.problems(
+    let problems = SchemaValidator.problems(
       in: original, type: type, requiresFields: false, problemsMax: Self.unknownFieldsMax)
     if !problems.isEmpty {
-      if let problem = SchemaCheck.firstUndecodable(in: original, type: type) {
-        throw failure(problem.kubernetesText)
+      if let problem = SchemaValidator.firstDecodingProblem(in: original, type: type) {
+        throw metadataError(problem.kubernetesText)
       }
       for case .unknownField(let field) in problems.map(\.reason) { recordUnknown(field) }
       let known = original.members.filter { type.field($0.name) != nil }
-      metadata = SchemaCheck.pruned(JSONObject(distinct: known), type: type)
+      metadata = SchemaValidator.pruned(JSONObject(distinct: known), type: type)
     }
-    metadata = type.decoded(metadata)
+    metadata = type.roundTripped(metadata)
     return metadata == original ? .keep : .replace(.object(metadata))
   }
 
-  private func undecodable(_ value: JSONValue, _ detail: String) -> UndecodableMetadata {
+  private func undecodableError(_ value: JSONValue, _ detail: String) -> UndecodableMetadataError {
     let error = FieldError(
-      path: path.text, type: .invalid, value: GoText.value(value), detail: detail)
-    return UndecodableMetadata(text: error.description)
+      path: path.text, type: .invalid, value: GoStringFormatting.goSyntax(value), detail: detail)
+    return UndecodableMetadataError(text: error.description)
   }
 
   private mutating func recordUnknown(_ field: String) {
-    if unknownFields.count < Self.unknownFieldsMax { unknownFields.append(path.text(field)) }
+    if unknownFields.count < Self.unknownFieldsMax { unknownFields.append(path.textAppending(field)) }
   }
 }

@@ -11,7 +11,7 @@ extension SchemaNode {
     case .bool, .number, .string: return nil
     case .null:
       guard !isNullable, let defaultValue else { return .none }
-      return expanded(defaultValue, budget: &budget)
+      return withNestedDefaults(defaultValue, budget: &budget)
     case .array(let elements):
       var result: [JSONValue]?
       for (index, element) in elements.enumerated() {
@@ -22,24 +22,24 @@ extension SchemaNode {
       return result.map(JSONValue.array)
     case .object(let object):
       var result: JSONObject?
-      func set(_ name: String, _ value: JSONValue) {
+      func setMember(_ name: String, _ value: JSONValue) {
         if result == nil { result = object }
         result?[name] = value
       }
       for field in object.members {
         let node = properties[field.name] ?? entries
-        if let filled = node?.withDefaults(field.value, budget: &budget) { set(field.name, filled) }
+        if let filled = node?.withDefaults(field.value, budget: &budget) { setMember(field.name, filled) }
       }
       for (name, value) in defaults where object[name] == nil {
         budget -= name.utf8.count + 4
-        set(name, properties[name]?.expanded(value, budget: &budget) ?? value)
+        setMember(name, properties[name]?.withNestedDefaults(value, budget: &budget) ?? value)
       }
       return result.map(JSONValue.object)
     }
   }
 
   /// Returns a default value with the defaults of its own parts.
-  private func expanded(_ value: JSONValue, budget: inout Int) -> JSONValue {
+  private func withNestedDefaults(_ value: JSONValue, budget: inout Int) -> JSONValue {
     budget -= JSONSize(of: value).bytes
     return withDefaults(value, budget: &budget) ?? value
   }

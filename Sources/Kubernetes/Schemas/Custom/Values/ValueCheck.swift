@@ -5,7 +5,7 @@ import Objects
 import Regex
 
 /// Validates values against OpenAPI keywords, with the messages of kube-openapi's validator.
-struct ValueCheck {
+struct ValueValidator {
   /// The collected errors. Their paths are relative to the checked value, as in the messages.
   private var findings = FieldErrorCollector()
   /// The remaining steps for all values. The cost of branches and patterns is the product of the
@@ -20,7 +20,7 @@ struct ValueCheck {
     in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
   ) -> [FieldError] {
     findings = FieldErrorCollector()
-    check(value, old, node)
+    checkValue(value, old, node)
     if budget < 0 {
       let detail = "validation is too expensive; make the value smaller or its schema simpler"
       findings.errors = [FieldError(path: "", type: .tooLong, detail: detail)]
@@ -33,7 +33,7 @@ struct ValueCheck {
     }
   }
 
-  private mutating func check(_ value: JSONValue, _ old: JSONValue?, _ node: SchemaNode) {
+  private mutating func checkValue(_ value: JSONValue, _ old: JSONValue?, _ node: SchemaNode) {
     budget -= Self.stepsPerValue
     guard budget >= 0 else { return }
     let errorCount = findings.errors.count
@@ -41,36 +41,36 @@ struct ValueCheck {
     if let constraints = node.constraints, !value.isNull { check(value, against: constraints) }
     switch value {
     case .null, .bool, .number, .string: break
-    case .array(let items): check(items, old, node)
-    case .object(let object): check(object, old, node)
+    case .array(let items): checkItems(items, old, node)
+    case .object(let object): checkProperties(object, old, node)
     }
     if findings.errors.count > errorCount, value == old {
       findings.errors.removeSubrange(errorCount...)
     }
   }
 
-  private mutating func check(_ items: [JSONValue], _ old: JSONValue?, _ node: SchemaNode) {
+  private mutating func checkItems(_ items: [JSONValue], _ old: JSONValue?, _ node: SchemaNode) {
     guard let schema = node.items else { return }
-    let counterparts = ListItemIdentity.counterparts(of: items, in: old, node)
+    let counterparts = ListItemIdentity.correspondingOldItems(of: items, in: old, node)
     for (index, item) in items.enumerated() where budget >= 0 {
       findings.path.push(.index(index))
-      check(item, counterparts?[index], schema)
+      checkValue(item, counterparts?[index], schema)
       findings.path.pop()
     }
   }
 
-  private mutating func check(_ object: JSONObject, _ old: JSONValue?, _ node: SchemaNode) {
+  private mutating func checkProperties(_ object: JSONObject, _ old: JSONValue?, _ node: SchemaNode) {
     budget -= Self.stepsPerValue * (object.count + node.required.count)
     for member in object.members where budget >= 0 {
       // Ratcheting would drop its errors, and a stored value may be too expensive to validate.
       if node.isRoot, member.value == old?[member.name] { continue }
       if let schema = node.properties[member.name] ?? node.entries {
         findings.path.push(.field(member.name))
-        check(member.value, old?[member.name], schema)
+        checkValue(member.value, old?[member.name], schema)
         findings.path.pop()
       } else if node.allowsEntries == false {
-        findings.invalid(
-          "", member.name, "\(findings.path.text(member.name)) in body is a forbidden property")
+        findings.reportInvalid(
+          "", member.name, "\(findings.path.textAppending(member.name)) in body is a forbidden property")
       }
     }
     for name in node.required where object[name] == nil { findings.report(.required, name) }
@@ -88,18 +88,18 @@ struct ValueCheck {
       }
     if found == nil, node.isNullable { return }
     if node.isIntOrString {
-      if found != .integer, found != .string { wrongType("integer,string", found?.rawValue) }
+      if found != .integer, found != .string { reportWrongType("integer,string", found?.rawValue) }
     } else if let type = node.type, type != found, (type, found) != (.number, .integer) {
-      wrongType(type.rawValue, found?.rawValue)
+      reportWrongType(type.rawValue, found?.rawValue)
     }
   }
 
-  private mutating func wrongType(_ expected: String, _ found: String?) {
-    let found = GoText.quoted(found ?? "null")
-    reportInBody(.typeInvalid, found, "must be of type \(expected): \(found)")
+  private mutating func reportWrongType(_ expected: String, _ found: String?) {
+    let found = GoStringFormatting.quoted(found ?? "null")
+    reportViolation(.typeInvalid, found, "must be of type \(expected): \(found)")
   }
 
-  private mutating func reportInBody(
+  private mutating func reportViolation(
     _ type: FieldError.ErrorType, _ value: String, _ requirement: String
   ) {
     guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
@@ -114,68 +114,68 @@ struct ValueCheck {
     case .null, .bool: break
     case .string(let text):
       budget -= text.utf8.count
-      check(text, constraints)
-    case .number(let number): check(number, constraints)
-    case .array(let items): check(items.count, of: "items", constraints.items)
-    case .object(let object): check(object.count, of: "properties", constraints.members)
+      checkString(text, constraints)
+    case .number(let number): checkNumber(number, constraints)
+    case .array(let items): checkCount(items.count, of: "items", constraints.items)
+    case .object(let object): checkCount(object.count, of: "properties", constraints.members)
     }
     guard let choices = constraints.choices else { return }
     budget -= JSONSize(of: value).bytes
     if !choices.normalized.contains(value.withNormalizedInteger),
       findings.errors.count < FieldErrorCollector.errorsMax
     {
-      findings.unsupported("", value, choices.written.map { $0.string ?? $0.text() })
+      findings.reportUnsupported("", value, choices.written.map { $0.string ?? $0.text() })
     }
   }
 
-  private mutating func check(_ count: Int, of parts: String, _ bounds: ValueConstraints.Count) {
+  private mutating func checkCount(_ count: Int, of parts: String, _ bounds: ValueConstraints.Count) {
     if let minimum = bounds.least, count < minimum {
-      reportInBody(.invalid, "\(count)", "should have at least \(minimum) \(parts)")
+      reportViolation(.invalid, "\(count)", "should have at least \(minimum) \(parts)")
     }
     if let maximum = bounds.most, count > maximum {
       findings.report(.tooMany, value: "\(count)", "must have at most \(maximum) items")
     }
   }
 
-  private mutating func check(_ text: String, _ constraints: ValueConstraints) {
+  private mutating func checkString(_ text: String, _ constraints: ValueConstraints) {
     // The length counts characters, although Kubernetes' message refers to bytes.
     if let maximum = constraints.length.most, text.utf8.count > maximum,
       text.unicodeScalars.count > maximum
     {
       findings.report(.tooLong, "", "may not be more than \(maximum) bytes")
     } else if let minimum = constraints.length.least, text.unicodeScalars.count < minimum {
-      reportInBody(.invalid, GoText.quoted(text), "should be at least \(minimum) chars long")
+      reportViolation(.invalid, GoStringFormatting.quoted(text), "should be at least \(minimum) chars long")
     } else if let (source, compiled) = constraints.pattern {
       switch compiled.value {
       case .success(let pattern):
         guard !pattern.matches(in: Bytes(text), budget: &budget) else { break }
-        reportInBody(.invalid, GoText.quoted(text), "should match '\(source)'")
+        reportViolation(.invalid, GoStringFormatting.quoted(text), "should match '\(source)'")
       case .failure(let error):
-        reportInBody(
-          .invalid, GoText.quoted(text),
+        reportViolation(
+          .invalid, GoStringFormatting.quoted(text),
           "should match '\(source), but pattern is invalid: \(error)'")
       }
     }
     if let format = constraints.format, !format.checked.accepts(text) {
-      wrongType(format.name, text)
+      reportWrongType(format.name, text)
     }
   }
 
-  private mutating func check(_ number: JSONNumber, _ constraints: ValueConstraints) {
+  private mutating func checkNumber(_ number: JSONNumber, _ constraints: ValueConstraints) {
     if let factor = constraints.multipleOf, !number.isMultiple(of: factor) {
-      reportInBody(.invalid, number.text, "should be a multiple of \(factor.text)")
+      reportViolation(.invalid, number.text, "should be a multiple of \(factor.text)")
     }
     if let (minimum, isExclusive) = constraints.minimum,
       isExclusive ? !minimum.isLess(than: number) : number.isLess(than: minimum)
     {
       let relation = isExclusive ? "greater than" : "greater than or equal to"
-      reportInBody(.invalid, number.text, "should be \(relation) \(minimum.text)")
+      reportViolation(.invalid, number.text, "should be \(relation) \(minimum.text)")
     }
     if let (maximum, isExclusive) = constraints.maximum,
       isExclusive ? !number.isLess(than: maximum) : maximum.isLess(than: number)
     {
       let relation = isExclusive ? "less than" : "less than or equal to"
-      reportInBody(.invalid, number.text, "should be \(relation) \(maximum.text)")
+      reportViolation(.invalid, number.text, "should be \(relation) \(maximum.text)")
     }
   }
 
@@ -185,7 +185,7 @@ struct ValueCheck {
     if !constraints.anyOf.isEmpty {
       let outcomes = constraints.anyOf.map { errors(of: value, in: $0) }
       if !outcomes.contains([]) {
-        failBranches("must validate at least one schema (anyOf)", closest(outcomes))
+        reportBranchFailure("must validate at least one schema (anyOf)", closestBranchErrors(outcomes))
       }
     }
     if !constraints.oneOf.isEmpty {
@@ -193,17 +193,17 @@ struct ValueCheck {
       let count = outcomes.count(where: \.isEmpty)
       let found = count == 0 ? "none valid" : "\(count) valid alternatives"
       if count != 1 {
-        failBranches(
-          "must validate one and only one schema (oneOf). Found \(found)", closest(outcomes))
+        reportBranchFailure(
+          "must validate one and only one schema (oneOf). Found \(found)", closestBranchErrors(outcomes))
       }
     }
     let outcomes = constraints.allOf.map { errors(of: value, in: $0) }
     if !outcomes.allSatisfy(\.isEmpty) {
       let suffix = outcomes.contains([]) ? "" : ". None validated"
-      failBranches("must validate all the schemas (allOf)" + suffix, outcomes.flatMap(\.self))
+      reportBranchFailure("must validate all the schemas (allOf)" + suffix, outcomes.flatMap(\.self))
     }
     if let not = constraints.not, errors(of: value, in: not).isEmpty {
-      failBranches("must not validate the schema (not)", [])
+      reportBranchFailure("must not validate the schema (not)", [])
     }
   }
 
@@ -211,7 +211,7 @@ struct ValueCheck {
     let outer = findings.errors
     findings.errors = []
     defer { findings.errors = outer }
-    check(value, nil, branch)
+    checkValue(value, nil, branch)
     for error in findings.errors {
       budget -= Self.stepsPerError + error.path.utf8.count + error.detail.utf8.count
     }
@@ -220,17 +220,17 @@ struct ValueCheck {
 
   /// Returns the errors of the branch that matches best. As in Kubernetes, a branch that fails only
   /// in a nested choice, such as between two formats, is a better match than one that is ruled out.
-  private func closest(_ outcomes: [[FieldError]]) -> [FieldError] {
-    func distance(_ errors: [FieldError]) -> Int {
+  private func closestBranchErrors(_ outcomes: [[FieldError]]) -> [FieldError] {
+    func mismatchScore(_ errors: [FieldError]) -> Int {
       errors.firstIndex { $0.path.isEmpty }.map { $0 + 1 } ?? errors.count
     }
-    return outcomes.min { distance($0) < distance($1) } ?? []
+    return outcomes.min { mismatchScore($0) < mismatchScore($1) } ?? []
   }
 
   /// Kubernetes puts the path of such an error in its message, not in its field.
-  private mutating func failBranches(_ requirement: String, _ causes: [FieldError]) {
+  private mutating func reportBranchFailure(_ requirement: String, _ causes: [FieldError]) {
     guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
-    let detail = "\(GoText.quoted(findings.path.text)) \(requirement)"
+    let detail = "\(GoStringFormatting.quoted(findings.path.text)) \(requirement)"
     let errors = [FieldError(path: "", type: .invalid, value: "\"\"", detail: detail)] + causes
     findings.errors += errors.prefix(FieldErrorCollector.errorsMax - findings.errors.count)
   }

@@ -9,9 +9,9 @@ extension Demonstration {
     let sum = DemoWorkload(name: "sum", script: sumQuarterScript)
     let spec: JSONValue = [
       "completions": 4, "parallelism": 2, "completionMode": "Indexed",
-      "template": session.template(of: sum, restartPolicy: "Never"),
+      "template": session.podTemplate(of: sum, restartPolicy: "Never"),
     ]
-    session.announce(
+    session.printStep(
       "A Job adds up the numbers from 1 to 1000. Each pod sums one quarter, based on its index.",
       "apply -f sum.yaml    # completions: 4, parallelism: 2, completionMode: Indexed",
       "wait job/sum --for=condition=Complete")
@@ -22,22 +22,22 @@ extension Demonstration {
       maxActive = max(maxActive, pods.count { !$0.isTerminal })
       return pods.count(where: \.hasSucceeded) == 4
     }
-    try session.observe(
+    try session.checkObservation(
       "4 pods have succeeded, \(maxActive) at a time", expecting: "at most 2 pods at a time",
       maxActive <= 2)
     try await session.watch(.job, sum.name, for: "the Job to complete") {
       $0.condition("Complete", is: "True") != nil
     }
-    session.observe("the Job is complete")
+    session.printObservation("the Job is complete")
 
-    session.announce("The results are in the pods' logs.", "logs -l app=sum")
+    session.printStep("The results are in the pods' logs.", "logs -l app=sum")
     var total = 0
     for pod in pods where pod.hasSucceeded {
-      let part = try await session.output(of: pod.name).joined()
-      session.observe("\(pod.name) on \(pod.node) wrote \(part)")
+      let part = try await session.awaitOutput(of: pod.name).joined()
+      session.printObservation("\(pod.name) on \(pod.node) wrote \(part)")
       total += Int(Int32(part) ?? 0)
     }
-    try session.observe("the total is \(total)", expecting: "500500", total == 500_500)
+    try session.checkObservation("the total is \(total)", expecting: "500500", total == 500_500)
   }
 
   private static let sumQuarterScript = """

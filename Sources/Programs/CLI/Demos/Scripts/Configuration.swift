@@ -6,8 +6,8 @@ extension Demonstration {
   static let configuration = Demonstration(
     name: "configuration", summary: "A ConfigMap and a Secret configure a pod without a new image."
   ) { session in
-    let password = String(Machine.randomWord(), radix: 36)
-    session.announce(
+    let password = String(Machine.randomUInt64(), radix: 36)
+    session.printStep(
       "Settings and passwords are stored in ConfigMaps and Secrets.",
       "create configmap settings --from-literal=COLOR=blue",
       "create secret generic login --from-literal=PASSWORD=\(password)")
@@ -18,25 +18,25 @@ extension Demonstration {
     reader.container["envFrom"] = [
       ["configMapRef": ["name": "settings"]], ["secretRef": ["name": "login"]],
     ]
-    session.announce(
+    session.printStep(
       "A pod reads the ConfigMap and the Secret as environment variables.",
       "apply -f reader.yaml    # with envFrom: \(reader.script)")
-    try await session.run(reader)
+    try await session.createPod(reader)
     try await session.expectOutput("blue \(password)", of: reader.name)
 
     guard session.nodes.runContainers else {
-      return session.announce("Skipping the ConfigMap volume example, which requires containers.")
+      return session.printStep("Skipping the ConfigMap volume example, which requires containers.")
     }
     var follower = DemoWorkload(name: "follower", script: watchColorScript)
-    follower.mount("configMap", ["name": "settings"], at: "/settings")
+    follower.mountVolume("configMap", ["name": "settings"], at: "/settings")
     follower.container["readinessProbe"] = ["exec": ["command": ["test", "-s", "/first"]]]
-    session.announce(
+    session.printStep(
       "Another pod reads the ConfigMap as a file.",
       "apply -f follower.yaml    # with a volume at /settings")
-    try await session.run(follower)
+    try await session.createPod(follower)
     try await session.awaitReady(1, of: follower.name)
 
-    session.announce(
+    session.printStep(
       "Changing the ConfigMap updates the file while the pod is running.",
       #"patch configmap settings -p '{"data": {"COLOR": "green"}}'"#)
     try await session.patch(.configMap, "settings", ["data": ["COLOR": "green"]])

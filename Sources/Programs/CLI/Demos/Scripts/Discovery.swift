@@ -9,28 +9,28 @@ extension Demonstration {
   ) { session in
     let serving = "mkdir /www; hostname >/www/index.html; httpd -h /www; "
     let web = DemoWorkload(name: "web", script: serving + DemoWorkload.idleScript)
-    session.announce(
-      "Two web servers respond with their pod names.", session.command(toDeploy: web, replicas: 2))
+    session.printStep(
+      "Two web servers respond with their pod names.", session.kubectlArguments(toDeploy: web, replicas: 2))
     try await session.deploy(web, replicas: 2)
     let servers = try await session.awaitReady(2, of: web.name).map(\.name)
 
-    session.announce(
+    session.printStep(
       "A Service gives both pods one DNS name and one IP address.",
       "expose deployment web --port=80")
     let service = try await session.create(
       .service, web.name, ["spec": ["selector": ["app": "web"], "ports": [["port": 80]]]])
-    session.observe("web has the address \(service["spec"]?["clusterIP"]?.string ?? "")")
+    session.printObservation("web has the address \(service["spec"]?["clusterIP"]?.string ?? "")")
 
     var client = DemoWorkload(name: "client", script: "for n in $(seq 30); do wget -qO- web; done")
-    session.announce(
+    session.printStep(
       "A client sends 30 requests to the Service name.",
-      "run client --restart=Never --command \(session.program(of: client))")
+      "run client --restart=Never --command \(session.imageAndScriptArguments(of: client))")
     client.script = waitForServiceScript + "\n" + client.script
-    try await session.run(client)
-    let responses = try await session.output(of: client.name)
+    try await session.createPod(client)
+    let responses = try await session.awaitOutput(of: client.name)
     for server in servers {
       let count = responses.count { $0 == server }
-      try session.observe(
+      try session.checkObservation(
         "\(server) served \(count) requests", expecting: "responses from both pods", count > 0)
     }
   }

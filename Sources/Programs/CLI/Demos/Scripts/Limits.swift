@@ -11,22 +11,22 @@ extension Demonstration {
     busy.script =
       "until grep -hs \"nr_throttled ..\" /sys/fs/cgroup/cpu.stat /sys/fs/cgroup/cpu/cpu.stat | grep .; do :; done"
     busy.container["resources"] = resources
-    session.announce(
+    session.printStep(
       "A pod with a limit of 200m CPU computes until the kernel has paused it ten times.")
-    try await session.run(busy)
-    session.observe(
-      "busy read its CPU statistics: \(try await session.output(of: busy.name).joined())")
+    try await session.createPod(busy)
+    session.printObservation(
+      "busy read its CPU statistics: \(try await session.awaitOutput(of: busy.name).joined())")
 
     var large = DemoWorkload(name: "large", script: "text=a; while :; do text=$text$text; done")
     large.container["resources"] = resources
-    session.announce("A pod with a limit of 32Mi keeps doubling its memory.", "get pod large")
-    try await session.run(large)
+    session.printStep("A pod with a limit of 32Mi keeps doubling its memory.", "get pod large")
+    try await session.createPod(large)
     let pod = try await session.watch(.pod, large.name, for: "pod large to end") {
       DemoPod($0).isTerminal
     }
     let state = DemoPod(pod).statusLine
-    try session.observe(state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
-    session.announce(
+    try session.checkObservation(state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
+    session.printStep(
       "One pod cannot be larger than its node. To use more pods, see `keelson demo scaling`.")
   }
 }

@@ -6,26 +6,26 @@ extension Demonstration {
     name: "rollouts",
     summary: "A rolling update causes no downtime, and a failed update is rolled back."
   ) { session in
-    session.announce(
-      "Three pods run version 1.", session.command(toDeploy: .web(version: "1"), replicas: 3),
+    session.printStep(
+      "Three pods run version 1.", session.kubectlArguments(toDeploy: .web(version: "1"), replicas: 3),
       "set env deployment web VERSION=1")
     try await session.deploy(.web(version: "1"), replicas: 3)
     try await session.awaitReady(3, of: "web")
 
     let runVersion2 = { (pods: [DemoPod]) in
-      pods.count == 3 && pods.allSatisfy { $0.isReady && $0.variable("VERSION") == "2" }
+      pods.count == 3 && pods.allSatisfy { $0.isReady && $0.environmentVariable("VERSION") == "2" }
     }
-    session.announce("Version 2 replaces the pods one by one.", "set env deployment web VERSION=2")
-    try await session.roll(to: "2", for: "all pods on version 2", until: runVersion2)
+    session.printStep("Version 2 replaces the pods one by one.", "set env deployment web VERSION=2")
+    try await session.rollOut(to: "2", for: "all pods on version 2", until: runVersion2)
 
-    session.announce(
+    session.printStep(
       "Version 3 crashes, so its rollout stalls.", "set env deployment web VERSION=3")
-    try await session.roll(to: "3", for: "a crash of version 3") { pods in
-      pods.contains { $0.variable("VERSION") == "3" && $0.previousExitCode == 1 }
+    try await session.rollOut(to: "3", for: "a crash of version 3") { pods in
+      pods.contains { $0.environmentVariable("VERSION") == "3" && $0.previousExitCode == 1 }
     }
 
-    session.announce("The Deployment is rolled back.", "rollout undo deployment web")
-    try await session.roll(to: "2", for: "all pods on version 2", until: runVersion2)
+    session.printStep("The Deployment is rolled back.", "rollout undo deployment web")
+    try await session.rollOut(to: "2", for: "all pods on version 2", until: runVersion2)
   }
 }
 
@@ -39,21 +39,21 @@ extension DemoWorkload {
 
 extension DemoSession {
   /// Changes the version, prints each change in ready pods, and fails if too few are ever ready.
-  fileprivate func roll(to version: String, for goal: String, until condition: ([DemoPod]) -> Bool)
+  fileprivate func rollOut(to version: String, for goal: String, until condition: ([DemoPod]) -> Bool)
     async throws
   {
     var states: [[String]] = []
     try await watchPods(of: "web", for: goal) {
       try await patch(
-        .deployment, "web", ["spec": ["template": template(of: .web(version: version))]])
+        .deployment, "web", ["spec": ["template": podTemplate(of: .web(version: version))]])
     } until: { pods in
-      let ready = pods.filter(\.isReady).map { "v" + ($0.variable("VERSION") ?? "") }.sorted()
-      if ready != states.last { observe("ready: " + ready.joined(separator: " ")) }
+      let ready = pods.filter(\.isReady).map { "v" + ($0.environmentVariable("VERSION") ?? "") }.sorted()
+      if ready != states.last { printObservation("ready: " + ready.joined(separator: " ")) }
       states.append(ready)
       return condition(pods)
     }
     let minReady = states.map(\.count).min() ?? 0
-    try observe(
+    try checkObservation(
       "observed \(goal); at least \(minReady) pods were ready at all times",
       expecting: "3 ready pods",
       minReady >= 3)

@@ -11,7 +11,7 @@ import Registry
 /// Applies manifests with the requests that kubectl sends, after a dry run of all of them.
 struct APIManifestApplier {
   let client: APIObjectClient
-  let mode: ManifestApply.Mode
+  let mode: ManifestApplyPlanner.Mode
   let fieldManager: String?
 
   /// The maximum number of attempts when a write conflicts, as in kubectl.
@@ -24,10 +24,10 @@ struct APIManifestApplier {
     "resourcequotas", "limitranges",
   ]
 
-  func run(_ manifests: [Manifest], _ onApplied: (Manifest, ManifestApply.Outcome) -> Void)
+  func applyManifests(_ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void)
     async throws
   {
-    try ManifestFiles.throwIfAny(await problems(of: manifests))
+    try ManifestFiles.throwIfAny(await dryRunProblems(of: manifests))
     var warnings = WarningPrinter()
     let definitions = Set(manifests.filter { $0.kind == .customResourceDefinition }.map(\.name))
     for manifest in manifests {
@@ -43,7 +43,7 @@ struct APIManifestApplier {
   }
 
   /// Returns the rejections in a dry run, except those that an earlier manifest may resolve.
-  private func problems(of manifests: [Manifest]) async throws -> [ManifestProblem] {
+  private func dryRunProblems(of manifests: [Manifest]) async throws -> [ManifestProblem] {
     var problems: [ManifestProblem] = []
     var changedPrerequisites: Set<ObjectKey> = []
     for manifest in manifests {
@@ -84,15 +84,15 @@ struct APIManifestApplier {
 
   /// Waits up to ten seconds for a new definition. The write reports one that is never served.
   private func waitUntilServed(_ manifest: Manifest) async throws {
-    let root = ObjectAddress.root(of: manifest.served.apiVersion)
+    let root = ObjectAddress.pathPrefix(of: manifest.served.apiVersion)
     for _ in 0..<100 {
       let resources = (try? await client.send("GET", root))?.json.at("resources").elements ?? []
-      if resources.contains(where: { $0.text("name") == manifest.served.plural }) { return }
+      if resources.contains(where: { $0.memberText("name") == manifest.served.plural }) { return }
       try await Task.sleep(for: .milliseconds(100))
     }
   }
 
-  private typealias Result = (outcome: ManifestApply.Outcome, isChanged: Bool, warnings: [String])
+  private typealias Result = (outcome: ManifestApplyPlanner.Outcome, isChanged: Bool, warnings: [String])
 
   private func write(_ manifest: Manifest, isDryRun: Bool) async throws -> Result {
     for _ in 1..<Self.attemptsMax {
@@ -119,7 +119,7 @@ struct APIManifestApplier {
       let response = try await client.send("POST", collection + query, .object(manifest.newObject))
       return (.created, true, response.warnings)
     }
-    let patch = manifest.patch(for: current.json)
+    let patch = manifest.makePatch(for: current.json)
     guard !patch.isEmpty else { return (.unchanged, false, []) }
     let response = try await client.send(
       "PATCH", path, .object(patch),

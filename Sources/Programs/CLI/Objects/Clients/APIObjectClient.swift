@@ -23,19 +23,19 @@ struct APIObjectClient: ObjectClient {
   /// The server waits for admission webhooks, or predicts a rollout.
   private static let timeout = Duration.seconds(120)
 
-  func definitions() async throws -> ClusterView {
+  func customResourceDefinitions() async throws -> ClusterView {
     let kind = Kind.customResourceDefinition
     do {
       return ClusterView(try await objects(kind, in: nil))
     } catch let rejection as Rejection where rejection.code == 403 {
-      let items = try await sendToKeelson("GET", "/page/api/definitions").at("items").elements
-      return ClusterView(items.map { Self.object($0, kind) })
+      let items = try await sendKeelsonOnlyRequest("GET", "/page/api/definitions").at("items").elements
+      return ClusterView(items.map { Self.makeStoredObject($0, kind) })
     }
   }
 
   func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64) {
     do {
-      let object = Self.object(try await send("GET", Self.path(key)).json, key.kind)
+      let object = Self.makeStoredObject(try await send("GET", Self.path(key)).json, key.kind)
       return (object, object.modRevision)
     } catch let rejection as Rejection where rejection.code == 404 {
       return (nil, 0)
@@ -49,7 +49,7 @@ struct APIObjectClient: ObjectClient {
     var (objects, token) = ([StoredObject](), "")
     while true {
       let page = try await send("GET", path + PercentEncoding.encoded(token)).json
-      objects += page.at("items").elements.map { Self.object($0, kind) }
+      objects += page.at("items").elements.map { Self.makeStoredObject($0, kind) }
       token = page.at("metadata", "continue").string ?? ""
       if token.isEmpty { return (objects, Self.revision(of: page)) }
     }
@@ -68,17 +68,17 @@ struct APIObjectClient: ObjectClient {
       }
       for object in changed {
         revision = max(revision, Self.revision(of: object))
-        onChange(Self.object(object, kind))
+        onChange(Self.makeStoredObject(object, kind))
       }
     }
   }
 
   func apply(
-    _ manifests: [Manifest], mode: ManifestApply.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApply.Outcome) -> Void
+    _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
+    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
   ) async throws {
     try await APIManifestApplier(client: self, mode: mode, fieldManager: fieldManager)
-      .run(ManifestApply.ordered(manifests), onApplied)
+      .applyManifests(ManifestApplyPlanner.sortedInApplyOrder(manifests), onApplied)
   }
 
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String? {
@@ -99,14 +99,14 @@ struct APIObjectClient: ObjectClient {
       "resource": object.objectKey?.kind.qualifiedPlural ?? "", "namespace": object.meta.namespace,
       "name": object.meta.name,
     ].sorted(by: <).map { "\($0)=\(PercentEncoding.encoded($1))" }.joined(separator: "&")
-    let json = try await sendToKeelson("GET", "/page/api/why?\(query)")
+    let json = try await sendKeelsonOnlyRequest("GET", "/page/api/why?\(query)")
     return Diagnosis(
-      sentence: json.text("sentence"), details: json.text("details"),
-      hasCause: json.texts("chain").count > 1 || !json.text("remedy").isEmpty)
+      sentence: json.memberText("sentence"), details: json.memberText("details"),
+      hasCause: json.stringArrayMember("chain").count > 1 || !json.memberText("remedy").isEmpty)
   }
 
-  func plan(_ request: PlanRequest) async throws -> JSONValue {
-    try await sendToKeelson("POST", "/page/api/plan", request.json)
+  func plan(_ request: ForecastRequest) async throws -> JSONValue {
+    try await sendKeelsonOnlyRequest("POST", "/page/api/plan", request.json)
   }
 
   // MARK: - Requests
@@ -122,7 +122,7 @@ struct APIObjectClient: ObjectClient {
     if response.status.rawValue >= 400, let status = try? JSONValue(parsing: response.body),
       status["kind"] == "Status"
     {
-      throw Rejection.denied(Denial(status: status))
+      throw Rejection.denied(AdmissionDenial(status: status))
     }
     // Each field has the form `299 - "text"` (RFC 7234, section 5.5).
     let warnings = response.fields.filter { $0.name == "warning" }.compactMap {
@@ -132,14 +132,14 @@ struct APIObjectClient: ObjectClient {
   }
 
   /// Sends a request that Kubernetes and earlier releases do not serve.
-  private func sendToKeelson(_ method: Bytes, _ path: String, _ body: JSONValue? = .none)
+  private func sendKeelsonOnlyRequest(_ method: Bytes, _ path: String, _ body: JSONValue? = .none)
     async throws -> JSONValue
   {
     do {
       return try await send(method, path, body).json
     } catch Rejection.denied(let denial) where denial.code == 404 && denial.details?["name"] == nil
     {
-      throw ObjectFailure(
+      throw ObjectCommandError(
         "error: the API server at \(client.context.server.authority) does not support this "
           + "command; upgrade the cluster, or use kubectl")
     }
@@ -147,23 +147,23 @@ struct APIObjectClient: ObjectClient {
 
   /// Returns the path of a collection. A nil or empty namespace means the whole cluster.
   static func path(_ kind: Kind, in namespace: String?) throws -> String {
-    let scope = try namespace.flatMap { $0.isEmpty ? nil : "/namespaces/\(try segment($0))" }
-    return "\(ObjectAddress.root(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
+    let scope = try namespace.flatMap { $0.isEmpty ? nil : "/namespaces/\(try validatedPathSegment($0))" }
+    return "\(ObjectAddress.pathPrefix(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
   }
 
   static func path(_ key: ObjectKey) throws -> String {
-    try "\(path(key.kind, in: key.namespace))/\(segment(key.name))"
+    try "\(path(key.kind, in: key.namespace))/\(validatedPathSegment(key.name))"
   }
 
   /// Rejects a name that would address something else. An empty one would delete a collection.
-  private static func segment(_ name: String) throws -> String {
+  private static func validatedPathSegment(_ name: String) throws -> String {
     guard !["", ".", ".."].contains(name), !name.contains(byte: "/") else {
-      throw ObjectFailure("error: invalid name \(GoText.quoted(name))")
+      throw ObjectCommandError("error: invalid name \(GoStringFormatting.quoted(name))")
     }
     return PercentEncoding.encoded(name)
   }
 
-  static func object(_ json: JSONValue, _ kind: Kind) -> StoredObject {
+  static func makeStoredObject(_ json: JSONValue, _ kind: Kind) -> StoredObject {
     StoredObject(
       key: .object(ObjectKey(kind, namespace: json.namespace, name: json.name)),
       json: json.object ?? JSONObject(), createRevision: 0, modRevision: revision(of: json))

@@ -10,7 +10,7 @@ import Transport
 
 /// Sends a command's writes to an API server if an admission webhook must check them. It reads and
 /// connects to nothing until there is such a write.
-struct AdmissionAccess: AdmissionClient {
+struct APIServerAdmissionClient: AdmissionClient {
   let values: FlagValues
   /// The directory of the cluster whose store the command uses, if it is known.
   let directory: String?
@@ -29,9 +29,9 @@ struct AdmissionAccess: AdmissionClient {
     flags.declare("api-key", .text, help: "private key file for --api-cert")
   }
 
-  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome {
-    guard let api = try values.apiAccess(servers: "master") ?? localServers() else {
-      throw ObjectFailure(
+  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.AdmissionOutcome {
+    guard let api = try values.apiAccess(servers: "master") ?? localAPIServers() else {
+      throw ObjectCommandError(
         "error: an admission webhook or policy must check this change, "
           + "but no API server is configured to run the check.\n"
           + "Set --master, --api-cacert, --api-cert and --api-key, or use kubectl.")
@@ -47,7 +47,7 @@ struct AdmissionAccess: AdmissionClient {
     }
   }
 
-  private func localServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
+  private func localAPIServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
     guard let directory = try directory.map(ClusterDirectory.init),
       let plan = try ClusterPlan.read(directory)
     else { return nil }
@@ -56,8 +56,8 @@ struct AdmissionAccess: AdmissionClient {
     }
     guard !endpoints.isEmpty else { return nil }
     let administrator = TLSCredentials(
-      certificateFile: directory.certificate("api/kubernetes-admin"),
-      privateKeyFile: directory.key("api/kubernetes-admin"))
+      certificateFile: directory.certificateFile("api/kubernetes-admin"),
+      privateKeyFile: directory.privateKeyFile("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
         administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])

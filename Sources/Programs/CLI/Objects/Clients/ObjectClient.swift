@@ -14,7 +14,7 @@ protocol ObjectClient: Sendable {
   var contextNamespace: String { get }
 
   /// Returns the CustomResourceDefinitions.
-  func definitions() async throws -> ClusterView
+  func customResourceDefinitions() async throws -> ClusterView
   /// Returns the object, if it exists, and a revision at which it had that state.
   func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64)
   /// Returns the objects of a kind. A nil namespace means all namespaces.
@@ -28,8 +28,8 @@ protocol ObjectClient: Sendable {
 
   /// Validates all manifests, and then applies them in order.
   func apply(
-    _ manifests: [Manifest], mode: ManifestApply.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApply.Outcome) -> Void
+    _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
+    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
   ) async throws
   /// Requests the deletion. Returns the object's UID, or nil if the object does not exist.
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String?
@@ -37,7 +37,7 @@ protocol ObjectClient: Sendable {
   /// Returns the output of `keelson why`.
   func diagnose(_ object: StoredObject) async throws -> Diagnosis
   /// Returns the output of `keelson plan -o json`.
-  func plan(_ request: PlanRequest) async throws -> JSONValue
+  func plan(_ request: ForecastRequest) async throws -> JSONValue
 }
 
 /// The explanation of an object's state.
@@ -57,7 +57,7 @@ extension ObjectClient {
   }
 
   /// Parses the operands that name resources and objects.
-  func argument(_ operands: [String]) async throws -> ResourceArgument {
+  func parseResourceArgument(_ operands: [String]) async throws -> ResourceArgument {
     let names = operands.first?.split(byte: ",") ?? []
     // Definitions can be megabytes long, so they are read only for a kind that is not built in.
     // Custom kinds may be in the category `all`.
@@ -66,13 +66,13 @@ extension ObjectClient {
     } catch .unknown {
       // A CustomResourceDefinition may define the name.
     } catch {
-      throw ObjectFailure("error: \(error)")
+      throw ObjectCommandError("error: \(error)")
     }
-    let types = try await definitions().types
+    let types = try await customResourceDefinitions().types
     do throws(ResourceArgument.Failure) {
       return try ResourceArgument(operands, types: types)
     } catch {
-      throw ObjectFailure("error: \(error)")
+      throw ObjectCommandError("error: \(error)")
     }
   }
 }

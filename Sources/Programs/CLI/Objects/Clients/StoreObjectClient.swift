@@ -13,7 +13,7 @@ import StoreClient
 
 /// Runs object commands directly on the store.
 struct StoreObjectClient: ObjectClient {
-  let access: ObjectAccess
+  let access: DirectObjectClient
   let values: FlagValues
   /// Set if `$KUBECONFIG` selects another cluster.
   let mismatch: ClusterMismatch?
@@ -29,11 +29,11 @@ struct StoreObjectClient: ObjectClient {
     return context.namespace
   }
 
-  func definitions() async throws -> ClusterView { try await access.definitions() }
+  func customResourceDefinitions() async throws -> ClusterView { try await access.readCRDs() }
 
   func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64) {
     let read = try await access.client.range(RangeRequest(key: StoreKey.object(key).bytes))
-    return (try read.kvs.first.map(ObjectAccess.object), read.header?.revision ?? 0)
+    return (try read.kvs.first.map(DirectObjectClient.decodeObject), read.header?.revision ?? 0)
   }
 
   func list(_ kind: Kind, in namespace: String?, skipsUnreadable: Bool) async throws -> (
@@ -48,44 +48,44 @@ struct StoreObjectClient: ObjectClient {
     for try await batch in access.watch(kind, in: namespace, after: revision) {
       for event in batch.events {
         let kv = event.type == .put ? event.kv : event.prevKv
-        if let object = kv.flatMap(ObjectAccess.objectOrWarning) { onChange(object) }
+        if let object = kv.flatMap(DirectObjectClient.decodeObjectOrWarn) { onChange(object) }
       }
     }
   }
 
   func apply(
-    _ manifests: [Manifest], mode: ManifestApply.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApply.Outcome) -> Void
+    _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
+    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
   ) async throws {
-    mismatch?.confirm()
+    mismatch?.confirmOrExit()
     var applier = ManifestApplier(access: access)
     (applier.mode, applier.fieldManager) = (mode, fieldManager)
     try await applier.run(manifests, onApplied)
   }
 
   func diagnose(_ object: StoredObject) async throws -> Diagnosis {
-    let explanation = try await access.explanation(of: object, scheduling: values.scheduling())
+    let explanation = try await access.explanation(of: object, scheduling: values.loadSchedulerConfiguration())
     return Diagnosis(
       sentence: explanation.sentence, details: explanation.details,
       hasCause: explanation.chain.count > 1 || explanation.suggestion != nil)
   }
 
-  func plan(_ request: PlanRequest) async throws -> JSONValue {
-    try await request.run(on: access, scheduling: values.scheduling())
+  func plan(_ request: ForecastRequest) async throws -> JSONValue {
+    try await request.evaluate(on: access, scheduling: values.loadSchedulerConfiguration())
   }
 
   // MARK: - Deleting
 
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String? {
-    mismatch?.confirm()
+    mismatch?.confirmOrExit()
     if try await access.deleteIfUnreadable(key) { return "" }
     for _ in 0..<Self.attemptsMax {
       let namespace = key.namespace.isEmpty ? [] : [ObjectKey(.namespace, name: key.namespace)]
-      var view = try await access.viewWithParams(
+      var view = try await access.readViewWithParams(
         of: [key] + namespace + [key.kind.custom?.definition.object.objectKey].compactMap { $0 },
         below: ObjectRegistry.ruleCollections.map(\.prefix))
       guard let object = view[key] else { return nil }
-      try await readContents(of: key, into: &view)
+      try await readContainedObjects(of: key, into: &view)
       guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
       else { continue }
       for warning in transaction.warnings { printError("Warning: \(warning)") }
@@ -93,16 +93,16 @@ struct StoreObjectClient: ObjectClient {
       if transaction.writes.isEmpty { return object.meta.uid }
       if try await access.commit(transaction) { return object.meta.uid }
     }
-    throw ObjectFailure.conflict(key)
+    throw ObjectCommandError.conflict(key)
   }
 
   /// Reads what would be deleted with a namespace or a definition, because it may be protected.
-  private func readContents(of key: ObjectKey, into view: inout ClusterView) async throws {
+  private func readContainedObjects(of key: ObjectKey, into view: inout ClusterView) async throws {
     if key.kind == .namespace {
       let found = try await access.list(.customResourceDefinition, in: nil, skipsUnreadable: true)
       for definition in found.objects { _ = view.put(definition) }
     }
-    for (kind, namespace) in DeletionProtection.contents(of: key, in: view) {
+    for (kind, namespace) in DeletionProtection.dependentCollections(of: key, in: view) {
       for object in try await access.list(kind, in: namespace, skipsUnreadable: true).objects {
         _ = view.put(object)
       }
@@ -112,11 +112,11 @@ struct StoreObjectClient: ObjectClient {
   /// Returns nil if the step was sent to an API server, which found it outdated.
   private func transaction(for step: Step, in view: ClusterView) async throws -> ObjectTransaction?
   {
-    var context = ObjectAccess.context(for: view)
+    var context = DirectObjectClient.makePlanContext(for: view)
     do {
       return try access.registry.transaction(for: step, in: view, context: &context)
     } catch .needsAPIServer {
-      return try await access.admitted(DelegatedStep(step, of: access.registry, manager: nil))
+      return try await access.admittedTransaction(DelegatedStep(step, of: access.registry, manager: nil))
     }
   }
 }

@@ -70,7 +70,7 @@ struct AvailabilityChecker: HistoryChecker {
     }
     let set = old.meta.controller?.uid ?? ""
     let isExpendable = expendablePods[set]?.contains(old.meta.uid) ?? false
-    guard change.isDeletion, !moment.isWrittenByUser, !isExpendable, !Self.isLost(old, view) else {
+    guard change.isDeletion, !moment.isWrittenByUser, !isExpendable, !Self.isLostToExternalCause(old, view) else {
       states[uid]?.losses += 1
       return nil
     }
@@ -90,7 +90,7 @@ struct AvailabilityChecker: HistoryChecker {
 
   /// Whether the pod's node is missing, has no heartbeat or has a NoExecute taint, or its namespace
   /// is being deleted.
-  private static func isLost(_ pod: StoredObject, _ view: ClusterView) -> Bool {
+  private static func isLostToExternalCause(_ pod: StoredObject, _ view: ClusterView) -> Bool {
     guard let node = pod.pod?.node,
       let object = view[ObjectKey(.node, name: node)],
       view[.heartbeat(node)] != nil,

@@ -4,7 +4,7 @@ import Objects
 /// Checks that a pod goes from creation to Running in at most 8 revisions and 4 times the bytes of
 /// its final object, including all its keys and events. Applies only without faults, and if the pod
 /// does not wait for a node.
-struct BudgetChecker: HistoryChecker {
+struct PodWriteBudgetChecker: HistoryChecker {
   static let name = "budget"
   static let revisionsMax = 8
   static let bytesFactorMax = 4
@@ -20,7 +20,7 @@ struct BudgetChecker: HistoryChecker {
   mutating func check(_ moment: ObservedRevision) -> String? {
     var spent: [String: Int] = [:]
     for change in moment.changes {
-      guard let uid = Self.pod(of: change) else { continue }
+      guard let uid = Self.podUID(of: change) else { continue }
       if change.kind == .pod, change.created != nil { costs[uid] = Cost() }
       spent[uid, default: 0] += change.bytes
     }
@@ -47,7 +47,7 @@ struct BudgetChecker: HistoryChecker {
     CoreV1.Pod(pod).status.conditions.contains { $0.reason == "Unschedulable" }
   }
 
-  private static func pod(of change: ObservedRevision.Change) -> String? {
+  private static func podUID(of change: ObservedRevision.Change) -> String? {
     guard let object = change.new ?? change.old else { return nil }
     switch change.key {
     case .desiredPod(_, let uid), .actualPod(_, let uid): return uid

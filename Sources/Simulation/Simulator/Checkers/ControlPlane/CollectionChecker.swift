@@ -6,7 +6,7 @@ import Objects
 /// Checks that a revision changes at most one object of each API collection, because a client that
 /// resumes a watch at a resourceVersion would miss the second. The exceptions are Events that
 /// expire with their lease, and quotas charged for the same object; API servers resend those.
-struct CollectionChecker: HistoryChecker {
+struct SingleChangePerCollectionChecker: HistoryChecker {
   static let name = "one-object"
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -20,7 +20,7 @@ struct CollectionChecker: HistoryChecker {
       }
       guard kind == .resourceQuota else { return "two objects of \(kind.plural) change at once" }
       for quota in moment.changes where quota.kind == .resourceQuota {
-        guard !quota.isCharged(in: moment) else { continue }
+        guard !quota.isQuotaUsageUpdate(in: moment) else { continue }
         return "two quotas change at once, and \(quota.key.bytes.text) is not just charged"
       }
     }
@@ -31,7 +31,7 @@ struct CollectionChecker: HistoryChecker {
 extension ObservedRevision.Change {
   /// Whether only the quota's `status.used` changed, together with an object in its namespace that
   /// it counts.
-  fileprivate func isCharged(in moment: ObservedRevision) -> Bool {
+  fileprivate func isQuotaUsageUpdate(in moment: ObservedRevision) -> Bool {
     guard let old, let new, created == nil else { return false }
     func withoutUsage(_ quota: StoredObject) -> JSONObject {
       var json = quota.json
@@ -45,7 +45,7 @@ extension ObservedRevision.Change {
       guard let kind = change.kind, kind != .resourceQuota, let object = change.new else {
         return false
       }
-      return object.meta.namespace == new.meta.namespace && QuotaCount.applies(new, kind)
+      return object.meta.namespace == new.meta.namespace && QuotaStatusCalculator.appliesToKind(new, kind)
     }
   }
 }

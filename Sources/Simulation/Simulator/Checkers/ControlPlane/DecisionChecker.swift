@@ -3,7 +3,7 @@ import ReconcilerKit
 
 /// Checks that no decision creates an object twice: no pod exceeds its ReplicaSet's replicas in any
 /// generation that the controller may still act on, and no two ReplicaSets have the same template.
-struct DecisionChecker: HistoryChecker {
+struct DuplicateCreationChecker: HistoryChecker {
   static let name = "decision"
   /// For each ReplicaSet, the desired replicas of each generation since the observed one.
   private var desiredReplicas: [String: [Int64: Int64]] = [:]
@@ -12,7 +12,7 @@ struct DecisionChecker: HistoryChecker {
     var problem: String?
     for change in moment.changes {
       if let created = change.created {
-        problem = problem ?? self.problem(with: created, moment.view)
+        problem = problem ?? self.violation(with: created, moment.view)
       }
     }
     for change in moment.changes where change.kind == .replicaSet {
@@ -30,7 +30,7 @@ struct DecisionChecker: HistoryChecker {
     return problem
   }
 
-  private func problem(with created: StoredObject, _ view: ClusterView) -> String? {
+  private func violation(with created: StoredObject, _ view: ClusterView) -> String? {
     if created.objectKey?.kind == .pod, created.isActive,
       let set = view.replicaSet(ofPod: created),
       let maxReplicas = desiredReplicas[set.meta.uid]?.values.max()

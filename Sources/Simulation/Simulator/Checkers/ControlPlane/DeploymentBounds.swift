@@ -5,14 +5,14 @@ import ReconcilerKit
 /// The limits of a Deployment's spec for each generation. A controller that has not observed the
 /// newest generation may correctly act on an older one.
 struct DeploymentBounds {
-  struct Bounds {
+  struct PodCountLimits {
     /// spec.replicas + maxSurge
     var podsMax: Int64
     /// spec.replicas - maxUnavailable
     var availableMin: Int64
   }
 
-  private var byGeneration: [Int64: Bounds] = [:]
+  private var byGeneration: [Int64: PodCountLimits] = [:]
   private var observed: Int64 = 0
 
   mutating func record(_ deployment: StoredObject) {
@@ -26,21 +26,21 @@ struct DeploymentBounds {
   var podsMax: Int64 { byGeneration.values.map(\.podsMax).max() ?? .max }
   var availableMin: Int64 { byGeneration.values.map(\.availableMin).min() ?? 0 }
 
-  private static func bounds(of deployment: StoredObject) -> Bounds {
+  private static func bounds(of deployment: StoredObject) -> PodCountLimits {
     let spec = AppsV1.Deployment(deployment).spec
     let replicas = spec.replicas ?? 1
     // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
     if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
-      return Bounds(podsMax: .max, availableMin: 0)
+      return PodCountLimits(podsMax: .max, availableMin: 0)
     }
     guard spec.strategy.type != "Recreate" else {
-      return Bounds(podsMax: replicas, availableMin: 0)
+      return PodCountLimits(podsMax: replicas, availableMin: 0)
     }
     // The simulated user writes integers, not percentages.
     let rolling = spec.strategy.rollingUpdate
     let surge = rolling?.maxSurge?.json.int64 ?? 0
     let unavailable = rolling?.maxUnavailable?.json.int64 ?? 0
-    return Bounds(podsMax: replicas + surge, availableMin: replicas - unavailable)
+    return PodCountLimits(podsMax: replicas + surge, availableMin: replicas - unavailable)
   }
 }
 

@@ -6,23 +6,23 @@ import Objects
 struct EvictionChecker: HistoryChecker {
   static let name = "eviction"
 
-  private struct Absence {
+  private struct HeartbeatGap {
     let from: Instant
     var until: Instant?
   }
 
-  private var absences: [String: [Absence]] = [:]
+  private var absences: [String: [HeartbeatGap]] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard case .heartbeat(let node) = change.key else { continue }
       if change.new == nil {
-        absences[node, default: []].append(Absence(from: moment.at, until: nil))
+        absences[node, default: []].append(HeartbeatGap(from: moment.at, until: nil))
       } else if let last = absences[node]?.indices.last, absences[node]?[last].until == nil {
         absences[node]?[last].until = moment.at
       }
     }
-    guard let evicted = Self.evicted(moment), let node = evicted.pod?.node else { return nil }
+    guard let evicted = Self.evictedPod(moment), let node = evicted.pod?.node else { return nil }
     let tolerated = Duration.seconds(Self.toleratedSeconds(evicted))
     let wasAbsentLongEnough = (absences[node] ?? []).contains { absence in
       // The clocks of processes differ, and a watch may show an end early or late.
@@ -33,7 +33,7 @@ struct EvictionChecker: HistoryChecker {
   }
 
   /// Returns the pod that this revision deletes with an eviction event.
-  private static func evicted(_ moment: ObservedRevision) -> StoredObject? {
+  private static func evictedPod(_ moment: ObservedRevision) -> StoredObject? {
     let isEviction = moment.changes.contains { change in
       change.createdEvent?.reason == "TaintManagerEviction"
     }

@@ -2,13 +2,13 @@ import Base
 
 /// Checks that two pods with the same namespace and name never run simultaneously, on one node or
 /// on two.
-struct IdentityChecker {
+struct PodNameUniquenessChecker {
   static let name = "identity"
   /// The name of each running pod, by node and UID.
   private var running: [String: [String: String]] = [:]
 
   /// `pods` maps the UID of each pod now running on the node to its namespace and name.
-  mutating func record(_ pods: [String: String], on node: String) -> String? {
+  mutating func checkRunningPods(_ pods: [String: String], on node: String) -> String? {
     running[node] = pods
     var locations: [String: String] = [:]
     for (node, pods) in running.sorted(by: { $0.key < $1.key }) {

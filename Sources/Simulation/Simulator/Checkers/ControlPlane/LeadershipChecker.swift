@@ -12,7 +12,7 @@ struct LeadershipChecker: HistoryChecker {
   private var candidates: [String: [(created: Int64, lease: Int64)]] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
-    let problem = problem(in: moment)
+    let problem = violation(in: moment)
     for change in moment.changes {
       guard case .candidate(let component, let lease) = change.key else { continue }
       var known = candidates[component] ?? []
@@ -23,16 +23,16 @@ struct LeadershipChecker: HistoryChecker {
     return problem
   }
 
-  private func problem(in moment: ObservedRevision) -> String? {
+  private func violation(in moment: ObservedRevision) -> String? {
     // Candidates create and delete their own keys.
     let isElection = moment.changes.allSatisfy { $0.key.collection == .candidates }
     guard !moment.authors.isEmpty, !isElection,
-      let component = Self.component(moment) ?? Self.declaredComponent(moment.authors)
+      let component = Self.writingComponent(moment) ?? Self.declaredComponent(moment.authors)
     else { return nil }
     let isFromLeader = moment.authors.contains { author in
       guard case .process = author.writer else { return true }
       // Two reconcilers may have requested the same deletion, each with its own fence.
-      let authorComponent = Self.component(moment) ?? Self.declaredComponent([author]) ?? component
+      let authorComponent = Self.writingComponent(moment) ?? Self.declaredComponent([author]) ?? component
       let leader = (candidates[authorComponent] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
     }
@@ -43,7 +43,7 @@ struct LeadershipChecker: HistoryChecker {
   }
 
   /// Infers the component that wrote a revision from its changes.
-  private static func component(_ moment: ObservedRevision) -> String? {
+  private static func writingComponent(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard let new = change.new else { continue }
       switch (change.kind, change.old) {

@@ -3,7 +3,7 @@ import Objects
 
 /// Checks the invariants of stored objects: they contain no resourceVersion, the UID never changes,
 /// a deletion is never undone, and the generation never decreases.
-struct ObjectChecker: HistoryChecker {
+struct ObjectInvariantChecker: HistoryChecker {
   static let name = "object"
 
   mutating func check(_ moment: ObservedRevision) -> String? {

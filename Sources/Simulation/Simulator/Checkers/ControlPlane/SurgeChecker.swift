@@ -19,7 +19,7 @@ struct SurgeChecker: HistoryChecker {
     }
     for deployment in moment.view.objects(.deployment) {
       guard let podsMax = bounds[deployment.meta.uid]?.podsMax else { continue }
-      let now = Self.committedPods(by: deployment, in: moment.view)
+      let now = Self.committedPodCount(by: deployment, in: moment.view)
       let before = committedPods.updateValue(now, forKey: deployment.meta.uid) ?? 0
       // Adopting orphans may exceed the limit.
       if now > podsMax, now > before, !moment.changes.contains(where: Self.isAdoption) {
@@ -29,7 +29,7 @@ struct SurgeChecker: HistoryChecker {
     return problem
   }
 
-  private static func committedPods(by deployment: StoredObject, in view: ClusterView) -> Int64 {
+  private static func committedPodCount(by deployment: StoredObject, in view: ClusterView) -> Int64 {
     view.dependents(of: deployment.meta.uid).reduce(0) { sum, set in
       guard set.objectKey?.kind == .replicaSet,
         set.meta.controller?.uid == deployment.meta.uid

@@ -15,7 +15,7 @@ protocol WorkloadScenario: ClusterScenario {
 
   /// Generates the scenario. The plan lists the nodes, and a long scenario extends the plan's
   /// timeouts.
-  init(random: inout PRNG, plan: inout ControlPlan)
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan)
 }
 
 extension WorkloadScenario {

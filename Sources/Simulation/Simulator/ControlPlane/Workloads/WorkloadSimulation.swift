@@ -27,7 +27,7 @@ public enum WorkloadSimulation {
   public static var scenarioNames: [String] { scenarios.map { $0.name } }
 
   /// Returns the name of the default scenario for a seed.
-  public static func scenario(of seed: UInt64) -> String {
+  public static func defaultScenarioName(of seed: UInt64) -> String {
     scenarioNames[Int(seed % UInt64(scenarios.count))]
   }
 
@@ -36,18 +36,18 @@ public enum WorkloadSimulation {
 
   /// Returns the name of the scenario that must detect a bug, or nil if the bug belongs to another
   /// simulation.
-  public static func scenario(finding bug: String) -> String? {
+  public static func scenarioName(finding bug: String) -> String? {
     scenarios.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
   }
 
   /// Runs one seed of a scenario from `scenarioNames` to its end. Deterministic.
   public static func run(
-    scenario name: String, seed: UInt64, options: ControlSimulation.Options = .init()
-  ) -> ControlSimulation.Report {
+    scenario name: String, seed: UInt64, options: ControlPlaneSimulation.Options = .init()
+  ) -> ControlPlaneSimulation.Report {
     guard let type = scenarios.first(where: { $0.name == name }) else {
       preconditionFailure("there is no story \(name)")
     }
-    return ControlSimulation.run(seed: seed, options: options) { random, plan in
+    return ControlPlaneSimulation.run(seed: seed, options: options) { random, plan in
       // Containers exit only as the scenario specifies, so every run must converge.
       plan.hasExits = false
       let scenario = type.init(random: &random, plan: &plan)
@@ -72,17 +72,17 @@ private struct CompleteWorkloadScenario: ClusterScenario {
     let own = scenario.reconcilers
     let watched = Set(own.flatMap(\.collections))
     let kinds = Kind.all.filter { Self.basicKinds.contains($0) || watched.contains(.objects($0)) }
-    let basic = Set(ReconcilerTable.controllerManager(of: Self.basicKinds).map(\.name))
+    let basic = Set(ReconcilerTable.controllerManagerReconcilers(of: Self.basicKinds).map(\.name))
       .subtracting(own.map(\.name))
     reconcilers =
-      own + ReconcilerTable.controllerManager(of: kinds).filter { basic.contains($0.name) }
+      own + ReconcilerTable.controllerManagerReconcilers(of: kinds).filter { basic.contains($0.name) }
   }
 
   var actions: [UserAction] { [.create(ObjectKey(.namespace, name: "default"))] + scenario.actions }
   var checkers: [any HistoryChecker] { scenario.checkers }
-  var milestones: [Milestone] { scenario.milestones }
+  var milestones: [RequiredEvent] { scenario.milestones }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let terminating = view.objects(.pod).filter(\.meta.isBeingDeleted)
     let notReady = cluster.plan.nodes.filter {

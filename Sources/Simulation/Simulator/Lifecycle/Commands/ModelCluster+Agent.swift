@@ -10,27 +10,27 @@ extension ModelCluster {
   /// Returns no effects if the job has nothing to do.
   mutating func perform(_ job: ModelAgentJob, on host: Int) throws -> [ModelEffect] {
     switch job {
-    case .watch: return try watch(on: host)
+    case .watch: return try runWatchJob(on: host)
     case .renew: return try renewCertificates(on: host)
-    case .report: try report(on: host)
+    case .report: try runReportJob(on: host)
     case .rotate:
       guard hosts[host].roles.contains(.controlPlane), let agent = hosts[host].processes?.agent,
         let rotationState = hosts[host].files.caBundle?.rotationState
       else { return [] }
       var plan = RotationPlan(now: time(on: host), validity: certificateSettings)
       plan.hosts = agent.rotationHosts
-      if plan.nextTime(from: rotationState) <= plan.now {
-        return try rotate(on: host, isRequested: false)
+      if plan.nextStepTime(from: rotationState) <= plan.now {
+        return try rotateCA(on: host, isRequested: false)
       }
-    case .checkRemoval: if isRemoved(host) { return Self.shutDown(host, isRemoved: true) }
+    case .checkRemoval: if isRemoved(host) { return Self.shutdownEffects(host, isRemoved: true) }
     case .notify: notifyReplacedServers(from: host)
-    case .checkServing: checkServing(on: host, restore: nil)
+    case .checkServing: checkServingAfterRestore(on: host, restore: nil)
     }
     return []
   }
 
-  private mutating func watch(on host: Int) throws -> [ModelEffect] {
-    let (store, own) = (try store(for: host), try plan(of: host))
+  private mutating func runWatchJob(on host: Int) throws -> [ModelEffect] {
+    let (store, own) = (try storeIndex(for: host), try localHostRecord(of: host))
     let snapshot = stores[store]
     var agent = hosts[host].processes?.agent ?? ModelHost.Agent()
     if agent.watchedStore != store {
@@ -44,9 +44,9 @@ extension ModelCluster {
     plan.hasNewCAs = snapshot.caBundle != agent.savedCABundle
     plan.savedServers = agent.savedServers
     plan.hasNewerLocalCAs = hasNewerCABundle(host, than: store)
-    return plan.steps.effects { try $0.perform($1, on: host, store, as: snapshot) }
+    return plan.steps.mapToEffects { try $0.perform($1, on: host, store, as: snapshot) }
       + [
-        .write("wait for a change") { $0.hosts[host].processes?.agent.revision = snapshot.revision }
+        .leafEffect("wait for a change") { $0.hosts[host].processes?.agent.revision = snapshot.revision }
       ]
   }
 
@@ -58,15 +58,15 @@ extension ModelCluster {
       if history != hosts[host].files.history { hosts[host].files.history = history }
     case .register(let step):
       do {
-        return try perform(step, on: host, try self.store(for: host))
+        return try perform(step, on: host, try self.storeIndex(for: host))
       } catch is HostList.Rejection {
-        return Self.shutDown(host, isRemoved: false)
+        return Self.shutdownEffects(host, isRemoved: false)
       }
     case .saveCAs:
       if let caBundle = snapshot.caBundle { hosts[host].save(caBundle) }
       hosts[host].processes?.agent.savedCABundle = snapshot.caBundle
     case .uploadCAs:
-      guard try self.store(for: host) == store, hasNewerCABundle(host, than: store) else {
+      guard try self.storeIndex(for: host) == store, hasNewerCABundle(host, than: store) else {
         break
       }
       stores[store].caBundle = hosts[host].files.caBundle
@@ -78,7 +78,7 @@ extension ModelCluster {
       let current = rotationHosts(on: host, store)
       hosts[host].processes?.agent.rotationHosts = current
     case .repeatRemoval(let writes):
-      if try self.store(for: host) == store, stores[store].revision == snapshot.revision {
+      if try self.storeIndex(for: host) == store, stores[store].revision == snapshot.revision {
         stores[store].commit(writes)
       }
     }
@@ -89,8 +89,8 @@ extension ModelCluster {
     hosts[host].files.caBundle?.generation ?? 0 > stores[store].caBundle?.generation ?? .max
   }
 
-  private mutating func report(on host: Int) throws {
-    let (store, own) = (try store(for: host), try plan(of: host))
+  private mutating func runReportJob(on host: Int) throws {
+    let (store, own) = (try storeIndex(for: host), try localHostRecord(of: host))
     let files = hosts[host].files
     var report = HostAgentReport(version: "")
     report.caGeneration = 0
@@ -106,11 +106,11 @@ extension ModelCluster {
     stores[store].commit([.putReport(uid: own.uid, report)])
   }
 
-  private static func shutDown(_ host: Int, isRemoved: Bool) -> [ModelEffect] {
-    let stop = ModelEffect.write("stop the host") { cluster in
+  private static func shutdownEffects(_ host: Int, isRemoved: Bool) -> [ModelEffect] {
+    let stop = ModelEffect.leafEffect("stop the host") { cluster in
       cluster.hosts[host].processes = nil
       guard isRemoved, let uid = cluster.hosts[host].files.plan?.uid else { return }
-      cluster.hosts[host].files.history.record(HostList(), removed: [uid])
+      cluster.hosts[host].files.history.recordHosts(HostList(), removed: [uid])
     }
     return [stop]
   }

@@ -12,7 +12,7 @@ extension ModelCluster {
   func hasCurrentCertificate(_ host: Int) -> Bool {
     guard let certificate = hosts[host].files.certificate else { return false }
     return certificate.signer == hosts[host].files.caBundle?.signer
-      && !certificate.lifetime.isDue(at: time(on: host), validity: certificateSettings.leafValidity)
+      && !certificate.lifetime.isRenewalDue(at: time(on: host), validity: certificateSettings.leafValidity)
   }
 
   /// A control plane host signs its own certificates, and other hosts request theirs.
@@ -22,9 +22,9 @@ extension ModelCluster {
     }
     guard let signer = hosts[host].files.caBundle?.signer,
       signer.lifetime.start.milliseconds - 3_600_000 <= time(on: host).milliseconds
-    else { throw Unavailable(operation: "use the CA") }
+    else { throw UnavailableError(operation: "use the CA") }
     if !hasCurrentCertificate(host) {
-      let certificate = issue(for: try plan(of: host), by: signer, on: host)
+      let certificate = issueCertificate(for: try localHostRecord(of: host), by: signer, on: host)
       hosts[host].files.certificate = certificate
     }
     return []
@@ -35,7 +35,7 @@ extension ModelCluster {
     -> [ModelEffect]
   {
     for server in bootstrapServers(of: host, at: address.map { [$0] }) {
-      guard let credentials = try? renew(host, on: server) else { continue }
+      guard let credentials = try? renewCredentials(host, on: server) else { continue }
       // The response of a server with a wrong clock would make the host agent repeat forever.
       if credentials.certificate == hosts[host].files.certificate,
         credentials.servers == hosts[host].files.servers,
@@ -44,23 +44,23 @@ extension ModelCluster {
         return []
       }
       if address != nil { hosts[host].files.caBundle = credentials.caBundle }
-      return Self.save(credentials, on: host)
+      return Self.saveCredentialsEffects(credentials, on: host)
     }
-    throw Unavailable(operation: "renew the certificates")
+    throw UnavailableError(operation: "renew the certificates")
   }
 
-  private mutating func renew(_ host: Int, on server: Int) throws -> ModelHost.Credentials {
+  private mutating func renewCredentials(_ host: Int, on server: Int) throws -> ModelHost.Credentials {
     let uid = hosts[host].files.certificate?.uid ?? ""
-    let peer = HostCertificate(name: hosts[host].name, uids: [uid])
-    guard let store = try? store(for: server) else {
+    let peer = HostCertificateIdentity(name: hosts[host].name, uids: [uid])
+    guard let store = try? storeIndex(for: server) else {
       let files = hosts[server].files
-      guard let record = try peer.server(in: files.servers, history: files.history) else {
-        throw Unavailable(operation: "connect to the store")
+      guard let record = try peer.serverRecord(in: files.servers, history: files.history) else {
+        throw UnavailableError(operation: "connect to the store")
       }
       return try credentials(for: record, on: server)
     }
     let list = history(of: server, adding: store).excludingRemoved(stores[store].records.list)
-    switch try peer.renewal(
+    switch try peer.decideRenewal(
       claiming: hosts[host].files.plan, in: list, podRange: Self.podRange, apiAddress: nil)
     {
     case .register(let record):
@@ -76,47 +76,47 @@ extension ModelCluster {
   {
     let files = hosts[server].files
     guard let caBundle = store.map({ stores[$0].caBundle }) ?? files.caBundle else {
-      throw Unavailable(operation: "read the CAs")
+      throw UnavailableError(operation: "read the CAs")
     }
     return ModelHost.Credentials(
       caBundle: caBundle,
       servers: store.map { stores[$0].records.list.servers } ?? files.servers,
-      certificate: issue(for: record, by: caBundle.signer, on: server))
+      certificate: issueCertificate(for: record, by: caBundle.signer, on: server))
   }
 
-  private func issue(for record: HostRecord, by signer: ModelCA, on host: Int) -> ModelCertificate {
+  private func issueCertificate(for record: HostRecord, by signer: ModelCA, on host: Int) -> ModelCertificate {
     ModelCertificate(
       signer: signer, uid: record.uid,
       lifetime: CertificateLifetime(from: time(on: host), for: certificateSettings.leafValidity))
   }
 
-  static func save(_ credentials: ModelHost.Credentials, on host: Int) -> [ModelEffect] {
+  static func saveCredentialsEffects(_ credentials: ModelHost.Credentials, on host: Int) -> [ModelEffect] {
     [
-      .write("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
-      .write("save the servers") { $0.hosts[host].files.servers = credentials.servers },
-      .write("save the certificate") { $0.hosts[host].files.certificate = credentials.certificate },
+      .leafEffect("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
+      .leafEffect("save the servers") { $0.hosts[host].files.servers = credentials.servers },
+      .leafEffect("save the certificate") { $0.hosts[host].files.certificate = credentials.certificate },
     ]
   }
 
   // MARK: - Rotation
 
-  func rotationHosts(on host: Int, _ store: Int) -> RotationPlan.Hosts {
+  func rotationHosts(on host: Int, _ store: Int) -> RotationPlan.ReportingHosts {
     let records = stores[store].records
-    return RotationPlan.Hosts(
+    return RotationPlan.ReportingHosts(
       history(of: host, adding: store).includingMissing(records.list), excluding: hosts[host].name,
       reports: records.reports, generation: stores[store].caBundle?.generation ?? 0)
   }
 
   /// `keelson certs rotate-ca` if `isRequested` is set, and otherwise the steps that are due.
-  func rotate(on host: Int, isRequested: Bool) throws -> [ModelEffect] {
-    let includesOwn = hosts[host].others(with: .store).isEmpty
-    guard let current = stores[try store(for: host, includesOwn: includesOwn)].caBundle else {
-      throw Unavailable(operation: "read the CAs")
+  func rotateCA(on host: Int, isRequested: Bool) throws -> [ModelEffect] {
+    let includesOwn = hosts[host].otherHosts(with: .store).isEmpty
+    guard let current = stores[try storeIndex(for: host, includesOwn: includesOwn)].caBundle else {
+      throw UnavailableError(operation: "read the CAs")
     }
     let commit = ModelEffect("store the CAs") { cluster in
-      let store = try cluster.store(for: host, includesOwn: includesOwn)
+      let store = try cluster.storeIndex(for: host, includesOwn: includesOwn)
       guard cluster.stores[store].caBundle == current else {
-        throw Unavailable(operation: "update the CAs")
+        throw UnavailableError(operation: "update the CAs")
       }
       var plan = RotationPlan(now: cluster.time(on: host), validity: cluster.certificateSettings)
       (plan.hosts, plan.bug) = (cluster.rotationHosts(on: host, store), cluster.bug)
@@ -130,9 +130,9 @@ extension ModelCluster {
       }
       next.generation += 1
       cluster.stores[store].caBundle = next
-      return Self.apply(next, on: host)
+      return Self.applyCABundleEffects(next, on: host)
     }
-    return (hosts[host].files.caBundle == current ? [] : Self.apply(current, on: host))
+    return (hosts[host].files.caBundle == current ? [] : Self.applyCABundleEffects(current, on: host))
       + [ModelEffect("renew") { try $0.renewCertificates(on: host) }, commit]
   }
 
@@ -147,13 +147,13 @@ extension ModelCluster {
       next.generation = RestorePlan.caGeneration(after: next.generation, at: plan.now)
     }
     hasPassedRotationDeadline = false
-    return Self.apply(next, on: host) + [.write("restart the agent") { $0.restartAgent(on: host) }]
-      + others.map { [next] other in .write("copy the CAs") { $0.hosts[other].save(next) } }
+    return Self.applyCABundleEffects(next, on: host) + [.leafEffect("restart the agent") { $0.restartAgent(on: host) }]
+      + others.map { [next] other in .leafEffect("copy the CAs") { $0.hosts[other].save(next) } }
   }
 
-  private static func apply(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect] {
+  private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect] {
     [
-      .write("save the CAs") { $0.hosts[host].save(caBundle) },
+      .leafEffect("save the CAs") { $0.hosts[host].save(caBundle) },
       ModelEffect("renew") { try $0.renewCertificates(on: host) },
     ]
   }

@@ -8,7 +8,7 @@ extension ModelCluster {
       version: "", created: now, cluster: "cluster", host: hosts[host].name,
       directory: "", revision: 0)
     backup = ModelBackup(
-      manifest: manifest, files: hosts[host].files, store: stores[try store(for: host)])
+      manifest: manifest, files: hosts[host].files, store: stores[try storeIndex(for: host)])
   }
 
   mutating func restore(on host: Int) throws -> [ModelEffect] {
@@ -19,12 +19,12 @@ extension ModelCluster {
     observed.existingCluster = files.plan.map { _ in backup.manifest.cluster }
     observed.journal = files.journal
     var history = backup.files.history
-    history.addUnknown(backup.files.servers.hosts + [backup.files.plan].compactMap(\.self))
+    history.addUnknownHosts(backup.files.servers.hosts + [backup.files.plan].compactMap(\.self))
     let restored: RestoredHosts
     if let own = files.plan {
       let older = history
       history = files.history
-      history.addUnknown(files.servers.hosts + [own], backup: older)
+      history.addUnknownHosts(files.servers.hosts + [own], backup: older)
       restored = try RestoredHosts(
         existing: own, history: history, removesServers: observed.isNewHost)
     } else {
@@ -34,9 +34,9 @@ extension ModelCluster {
     let old = history.includingMissing(HostList()).hosts.filter { $0.uid != restored.localHost.uid }
     observed.respondingHosts = old.filter { record in
       (record.roles.contains(.store) || observed.isNewHost && record.roles.isServer)
-        && self.host(at: record.address).map { reaches(host, $0) } == true
+        && self.host(at: record.address).map { canReach(host, $0) } == true
     }.map(\.name)
-    return try RestorePlan.steps(for: observed).effects {
+    return try RestorePlan.steps(for: observed).mapToEffects {
       try $0.perform($1, on: host, from: backup, as: restored, replacing: old)
     }
   }
@@ -48,7 +48,7 @@ extension ModelCluster {
     switch step {
     case .confirm: break
     case .prepareStore:
-      let draft = add(backup.store, on: restored.localHost)
+      let draft = addStore(backup.store, on: restored.localHost)
       hosts[host].files.memberDraft = draft
     case .stopCluster: hosts[host].processes = nil
     case .writeJournal(let journal): hosts[host].files.journal = journal
@@ -57,24 +57,24 @@ extension ModelCluster {
       let caBundle =
         hosts[host].files.plan == nil ? backup.files.caBundle : hosts[host].files.caBundle
       return [
-        .write("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
-        .write("save the old servers") {
+        .leafEffect("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
+        .leafEffect("save the old servers") {
           $0.hosts[host].files.replacedServers.add(old, bug: bug)
         },
-        .write("save the time") { cluster in
+        .leafEffect("save the time") { cluster in
           let now = cluster.time(on: host)
           cluster.hosts[host].files.conflict.restored = now
         },
-        .write("save the history") { $0.hosts[host].files.history = restored.history },
-        .write("clear the servers") { $0.hosts[host].files.servers = HostList() },
-        .write("save the plan") { $0.hosts[host].files.plan = restored.localHost },
+        .leafEffect("save the history") { $0.hosts[host].files.history = restored.history },
+        .leafEffect("clear the servers") { $0.hosts[host].files.servers = HostList() },
+        .leafEffect("save the plan") { $0.hosts[host].files.plan = restored.localHost },
       ]
     case .replaceStore:
       let draft = hosts[host].files.memberDraft
       hosts[host].files.member = nil
-      return [.write("install the draft") { $0.hosts[host].files.member = draft }]
+      return [.leafEffect("install the draft") { $0.hosts[host].files.member = draft }]
     case .updateHosts: return Self.updateHosts(on: host, to: restored)
-    case .startCluster: return [Self.start(host, isRestoring: true)]
+    case .startCluster: return [Self.startHostEffect(host, isRestoring: true)]
     case .removeJournal: hosts[host].files.journal = nil
     }
     return []
@@ -82,22 +82,22 @@ extension ModelCluster {
 
   private static func updateHosts(on host: Int, to restored: RestoredHosts) -> [ModelEffect] {
     let records = ModelEffect("update the records") { cluster in
-      let store = try cluster.store(for: host)
+      let store = try cluster.storeIndex(for: host)
       return restored.records(replacing: cluster.stores[store].records.list).map { record in
-        .write("store a record") { $0.put(record, in: store) }
+        .leafEffect("store a record") { $0.put(record, in: store) }
       }
     }
-    func removals() -> ModelEffect {
+    func repeatRemovalsEffect() -> ModelEffect {
       ModelEffect("repeat a removal") { cluster in
-        let store = try cluster.store(for: host)
+        let store = try cluster.storeIndex(for: host)
         let records = cluster.stores[store].records
         guard restored.history.excludingRemoved(records.list) != records.list else { return [] }
         cluster.stores[store].commit(records.writes(repeatingRemovalOf: restored.history))
-        return [removals()]
+        return [repeatRemovalsEffect()]
       }
     }
-    let caBundle = ModelEffect.write("store the CAs") { cluster in
-      let store = try cluster.store(for: host)
+    let caBundle = ModelEffect.leafEffect("store the CAs") { cluster in
+      let store = try cluster.storeIndex(for: host)
       var newest = [cluster.stores[store].caBundle, cluster.hosts[host].files.caBundle]
         .compactMap(\.self).max { $0.generation < $1.generation }
       let generation = RestorePlan.caGeneration(
@@ -108,9 +108,9 @@ extension ModelCluster {
     let member = ModelHost.Processes(versions: [:], isMemberOnly: true, isLoopbackOnly: true)
     return [
       ModelEffect("renew") { try $0.renewCertificates(on: host) },
-      .write("start the member") { $0.hosts[host].processes = member },
-      records, removals(), caBundle,
-      .write("stop the member") { $0.hosts[host].processes = nil },
+      .leafEffect("start the member") { $0.hosts[host].processes = member },
+      records, repeatRemovalsEffect(), caBundle,
+      .leafEffect("stop the member") { $0.hosts[host].processes = nil },
     ]
   }
 
@@ -118,10 +118,10 @@ extension ModelCluster {
     let decision = ModelEffect("check the member") { cluster in
       var member: MemberPlan?
       if cluster.hosts[host].roles.contains(.store) {
-        let store = try cluster.store(for: host, includesOwn: false)
-        member = cluster.stores[store].members(for: try cluster.plan(of: host))
+        let store = try cluster.storeIndex(for: host, includesOwn: false)
+        member = cluster.stores[store].memberPlan(for: try cluster.localHostRecord(of: host))
       }
-      return ReconnectionPlan.steps(member: member).effects { cluster, step in
+      return ReconnectionPlan.steps(member: member).mapToEffects { cluster, step in
         switch step {
         case .stopHost: cluster.hosts[host].processes = nil
         case .fetchServers: return try cluster.requestCertificates(for: host, from: address)
@@ -129,7 +129,7 @@ extension ModelCluster {
         case .restartComponents: cluster.restartAgent(on: host)
         case .checkServers:
           guard
-            cluster.hosts[host].others(with: .controlPlane).contains(where: {
+            cluster.hosts[host].otherHosts(with: .controlPlane).contains(where: {
               $0.address == address
             })
           else { throw LifecycleError.oldServersRunning }
@@ -137,6 +137,6 @@ extension ModelCluster {
         return []
       }
     }
-    return try requestCertificates(for: host, from: address) + [decision, Self.start(host)]
+    return try requestCertificates(for: host, from: address) + [decision, Self.startHostEffect(host)]
   }
 }

@@ -12,47 +12,47 @@ extension ModelCluster {
     }
     for receiver in replaced.addresses.compactMap(self.host(at:)) {
       guard hosts[receiver].runsAgent, let old = hosts[receiver].files.plan, old.roles.isServer,
-        reaches(host, receiver), verifies(receiver, host, checksDates: false),
+        canReach(host, receiver), acceptsCertificate(receiver, host, checksDates: false),
         !bootstrapServers(of: receiver, at: [hosts[host].address]).isEmpty
       else { continue }
       if hosts[host].files.history.removed.contains(old.uid) {
-        receiveNotice(on: receiver, from: host, isReplaced: true)
-      } else if hosts[receiver].files.member != nil, let store = try? store(for: host),
-        stores[store].members(for: old).entry == nil
+        receiveRestoreNotice(on: receiver, from: host, isReplaced: true)
+      } else if hosts[receiver].files.member != nil, let store = try? storeIndex(for: host),
+        stores[store].memberPlan(for: old).entry == nil
       {
-        receiveNotice(on: receiver, from: host, isReplaced: false)
+        receiveRestoreNotice(on: receiver, from: host, isReplaced: false)
       }
     }
   }
 
-  mutating func checkServing(on host: Int, restore: WallTime?) {
+  mutating func checkServingAfterRestore(on host: Int, restore: WallTime?) {
     guard hosts[host].roles.isServer, let store = servingStoreWithNode(on: host) else { return }
     let servers = hosts.indices.filter {
-      $0 == host || restore != nil && hosts[$0].files.member?.store == store && reaches(host, $0)
+      $0 == host || restore != nil && hosts[$0].files.member?.store == store && canReach(host, $0)
     }
     let started = servers.compactMap { hosts[$0].processes?.started }.min() ?? now
     let uptime = Duration.milliseconds(now.milliseconds - started.milliseconds)
-    updateConflict(on: host) { $0.observeServing(uptime: uptime, restore: restore, now: $1) }
+    updateRestoreConflict(on: host) { $0.recordServing(uptime: uptime, restore: restore, now: $1) }
   }
 
   /// Changes the host's record, given the host's time.
-  mutating func updateConflict(on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void) {
+  mutating func updateRestoreConflict(on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void) {
     var conflict = hosts[host].files.conflict
     change(&conflict, time(on: host))
     if conflict != hosts[host].files.conflict { hosts[host].files.conflict = conflict }
   }
 
-  private mutating func receiveNotice(on host: Int, from sender: Int, isReplaced: Bool) {
+  private mutating func receiveRestoreNotice(on host: Int, from sender: Int, isReplaced: Bool) {
     let address = hosts[sender].address
     let age = hosts[sender].files.conflict.restoreAge(at: time(on: sender))
     let restore = RestoreConflict.restoreTime(age: age, now: time(on: host))
-    checkServing(on: host, restore: restore)
+    checkServingAfterRestore(on: host, restore: restore)
     if hosts[host].files.conflict.hasServed(since: restore, bug: bug) || hasSingleCA {
-      return updateConflict(on: host) { $0.observeOther(at: address, now: $1) }
+      return updateRestoreConflict(on: host) { $0.recordOtherCluster(at: address, now: $1) }
     }
     // Each restore begins with a pause of a minute.
     let isOlder = now.milliseconds - (hosts[host].processes?.started ?? now).milliseconds >= 60_000
-    require(
+    checkInvariant(
       !isOlder || servingStoreWithNode(on: host) == nil,
       "\(hosts[host].name) was serving, and stopped for a restored copy")
     hosts[host].processes = nil
@@ -60,10 +60,10 @@ extension ModelCluster {
   }
 
   private func servingStoreWithNode(on host: Int) -> Int? {
-    let own = hosts[host].roles.contains(.store) ? servingStore(on: host) : try? store(for: host)
+    let own = hosts[host].roles.contains(.store) ? servingStore(on: host) : try? storeIndex(for: host)
     guard let own else { return nil }
     let hasNode = hosts.indices.contains {
-      hosts[$0].runsAgent && hosts[$0].roles.contains(.node) && (try? store(for: $0)) == own
+      hosts[$0].runsAgent && hosts[$0].roles.contains(.node) && (try? storeIndex(for: $0)) == own
     }
     return hasNode ? own : nil
   }

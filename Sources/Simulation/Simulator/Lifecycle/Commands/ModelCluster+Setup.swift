@@ -4,10 +4,10 @@ import ClusterCore
 /// `keelson init` and `keelson join`.
 extension ModelCluster {
   func initialize(_ host: Int) throws -> [ModelEffect] {
-    try setupPlan(of: host).initSteps().effects { cluster, step in
+    try setupPlan(of: host).initSteps().mapToEffects { cluster, step in
       cluster.perform(step, on: host)
       return []
-    } + [Self.start(host)]
+    } + [Self.startHostEffect(host)]
   }
 
   func join(_ host: Int, through server: Int, roles: HostRoles, replacing uid: String?) throws
@@ -15,10 +15,10 @@ extension ModelCluster {
   {
     let joiningHost = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
     var request = JoinRequest(joiningHost: joiningHost, podRange: Self.podRange)
-    request.replaced = uid.map { JoinGrant.ReplacedHost(name: joiningHost.name, uid: $0) }
-    return try setupPlan(of: host).joinSteps().effects { [request] in
+    request.replaced = uid.map { JoinTokenGrant.ReplacedHost(name: joiningHost.name, uid: $0) }
+    return try setupPlan(of: host).joinSteps().mapToEffects { [request] in
       try $0.perform($1, request, on: host, server: server)
-    } + [Self.start(host)]
+    } + [Self.startHostEffect(host)]
   }
 
   private func setupPlan(of host: Int) -> SetupPlan {
@@ -47,13 +47,13 @@ extension ModelCluster {
     case .createSecret:
       let secret = nextID()
       hosts[host].files.joinSecret = secret
-    case .requestAdmission: try admit(request, from: host, on: server)
+    case .requestAdmission: try admitJoinRequest(request, from: host, on: server)
     case .deleteKeys:
       hosts[host].files.caBundle = nil
       hosts[host].files.certificate = nil
       hosts[host].files.history = HostHistory()
     case .saveResponse:
-      return hosts[host].admission.map { Self.save($0.credentials, on: host) } ?? []
+      return hosts[host].admission.map { Self.saveCredentialsEffects($0.credentials, on: host) } ?? []
     case .savePlan:
       let plan = hosts[host].admission?.host
       hosts[host].files.plan = plan
@@ -62,13 +62,13 @@ extension ModelCluster {
     return []
   }
 
-  private mutating func admit(_ request: JoinRequest, from host: Int, on server: Int) throws {
+  private mutating func admitJoinRequest(_ request: JoinRequest, from host: Int, on server: Int) throws {
     let skew = hosts[host].clockOffsetMilliseconds - hosts[server].clockOffsetMilliseconds
-    guard hosts[server].runsAgent, reaches(host, server), abs(skew) < 300_000 else {
-      throw Unavailable(operation: "connect to the control plane host")
+    guard hosts[server].runsAgent, canReach(host, server), abs(skew) < 300_000 else {
+      throw UnavailableError(operation: "connect to the control plane host")
     }
-    let (store, secret) = (try store(for: server), hosts[host].files.joinSecret ?? 0)
-    let record = try request.record(
+    let (store, secret) = (try storeIndex(for: server), hosts[host].files.joinSecret ?? 0)
+    let record = try request.admittedRecord(
       in: stores[store].records.list, history: history(of: server, adding: store)
     ) { text in
       var digest = TraceHash()

@@ -4,9 +4,9 @@ import ClusterCore
 /// `keelson up`.
 extension ModelCluster {
   /// A start at boot does not wait. Only a restore starts a host that has a restore journal.
-  static func start(_ host: Int, waits: Bool = true, isRestoring: Bool = false) -> ModelEffect {
+  static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false) -> ModelEffect {
     ModelEffect("up") { cluster in
-      let (own, files) = (try cluster.plan(of: host), cluster.hosts[host].files)
+      let (own, files) = (try cluster.localHostRecord(of: host), cluster.hosts[host].files)
       guard isRestoring || files.journal == nil else {
         throw LifecycleError.restoreUnfinished(directory: own.name)
       }
@@ -15,7 +15,7 @@ extension ModelCluster {
       (plan.hasMemberData, plan.waits) = (files.member != nil, waits)
       plan.replacedBy = files.conflict.replacedBy
       plan.hasReplacedServers = !files.replacedServers.addresses.isEmpty
-      return try plan.steps().filter { !isRestoring || $0 != .checkAPIAddress }.effects {
+      return try plan.steps().filter { !isRestoring || $0 != .checkAPIAddress }.mapToEffects {
         try $0.perform($1, own, on: host)
       }
     }
@@ -34,30 +34,30 @@ extension ModelCluster {
       if hosts[host].files.tableVersion != version { hosts[host].files.tableVersion = version }
     case .checkRegistration: return try checkRegistration(of: own, on: host)
     case .addMember:
-      return stores[try store(for: host, includesOwn: false)].members(for: own).additionSteps
-        .effects { try $0.perform($1, on: host) }
+      return stores[try storeIndex(for: host, includesOwn: false)].memberPlan(for: own).additionSteps
+        .mapToEffects { try $0.perform($1, on: host) }
     case .startSupervisor: startProcesses(on: host)
     case .awaitProcesses:
       startMember(on: host)
       guard hosts[host].runsAgent, !own.roles.contains(.store) || servingStore(on: host) != nil
-      else { throw Unavailable(operation: "wait for the member") }
-      _ = try store(for: host)
+      else { throw UnavailableError(operation: "wait for the member") }
+      _ = try storeIndex(for: host)
     case .uploadCAs:
-      let store = try store(for: host)
+      let store = try storeIndex(for: host)
       if stores[store].caBundle == nil {
         stores[store].caBundle = hosts[host].files.caBundle
       }
     case .announce:
-      let store = try store(for: host)
-      put(try RegistrationPlan.announcement(of: own, in: stores[store].records.list), in: store)
+      let store = try storeIndex(for: host)
+      put(try RegistrationPlan.announcedRecord(of: own, in: stores[store].records.list), in: store)
     case .saveServers:
-      let servers = stores[try store(for: host)].records.list.servers
+      let servers = stores[try storeIndex(for: host)].records.list.servers
       hosts[host].files.servers = servers
     case .checkAPIAddress:
       let isServed = hosts.indices.contains {
         hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && !hosts[$0].isTrial
-          && reaches(host, $0) && verifies(host, $0, checksDates: false)
-          && (try? stores[store(for: $0)].members(for: own).entry == nil) == true
+          && canReach(host, $0) && acceptsCertificate(host, $0, checksDates: false)
+          && (try? stores[storeIndex(for: $0)].memberPlan(for: own).entry == nil) == true
       }
       if hasAPIAddress, !hosts[host].isTrial, hosts[host].processes == nil, isServed {
         throw LifecycleError.apiAddressServed(own.address)
@@ -77,28 +77,28 @@ extension ModelCluster {
 
   private mutating func perform(_ step: MemberPlan.Step, on host: Int) throws -> [ModelEffect] {
     switch step {
-    case .remove(let id): try removeMember(id, through: try endpoint(for: host, includesOwn: false))
+    case .remove(let id): try removeMember(id, through: try endpointHost(for: host, includesOwn: false))
     case .add(let url):
-      let entry = MemberPlan.Entry(id: UInt64(nextID()), name: "", peerURLs: [url])
-      let store = try store(for: host, includesOwn: false)
+      let entry = MemberPlan.MemberEntry(id: UInt64(nextID()), name: "", peerURLs: [url])
+      let store = try storeIndex(for: host, includesOwn: false)
       stores[store].members.append(entry)
     }
     return []
   }
 
   private func checkRegistration(of own: HostRecord, on host: Int) throws -> [ModelEffect] {
-    guard let store = try? store(for: host, includesOwn: false) else {
+    guard let store = try? storeIndex(for: host, includesOwn: false) else {
       if isRemoved(host) { throw LifecycleError.hostRemoved(own.name) }
       return []
     }
     let step = try registrationPlan(of: own, on: host, store).stepAtStart()
-    let check = ModelEffect.write("check the member") { cluster in
+    let check = ModelEffect.leafEffect("check the member") { cluster in
       guard cluster.hosts[host].files.member != nil else { return }
       let store = cluster.stores[store]
-      try store.members(for: own).requireListed(
+      try store.memberPlan(for: own).requireListed(
         servers: store.records.list.servers.hosts(with: .controlPlane, excluding: own.name))
     }
-    return (step.map { [$0] } ?? []).effects { try $0.perform($1, on: host, store) } + [check]
+    return (step.map { [$0] } ?? []).mapToEffects { try $0.perform($1, on: host, store) } + [check]
   }
 
   // MARK: - Registration
@@ -123,8 +123,8 @@ extension ModelCluster {
       }
     case .announce:
       let list = stores[store].records.list
-      put(try RegistrationPlan.announcement(of: try plan(of: host), in: list), in: store)
-    case .update, .requestUpdate: require(false, "the record of \(hosts[host].name) changed")
+      put(try RegistrationPlan.announcedRecord(of: try localHostRecord(of: host), in: list), in: store)
+    case .update, .requestUpdate: checkInvariant(false, "the record of \(hosts[host].name) changed")
     case .reject(let rejection): throw rejection
     }
     return []
@@ -132,7 +132,7 @@ extension ModelCluster {
 
   mutating func register(_ record: HostRecord, on host: Int, in store: Int) throws {
     let list = stores[store].records.list
-    put(try history(of: host, adding: store).record(registering: record, in: list), in: store)
+    put(try history(of: host, adding: store).hostRecord(registering: record, in: list), in: store)
   }
 
   /// Returns true if the host, or the first control plane host that responds, knows of its removal.

@@ -28,7 +28,7 @@ struct ModelCluster {
   static let podRange = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16)
 
   /// A failure that may end by itself, such as a timeout.
-  struct Unavailable: Error {
+  struct UnavailableError: Error {
     let operation: String
   }
 
@@ -37,7 +37,7 @@ struct ModelCluster {
     return lastID
   }
 
-  mutating func require(_ rule: Bool, _ message: String) {
+  mutating func checkInvariant(_ rule: Bool, _ message: String) {
     if !rule, violation == nil { violation = message }
   }
 
@@ -50,8 +50,8 @@ struct ModelCluster {
     WallTime(milliseconds: now.milliseconds + hosts[host].clockOffsetMilliseconds)
   }
 
-  func plan(of host: Int) throws -> HostRecord {
-    guard let plan = hosts[host].files.plan else { throw Unavailable(operation: "read the plan") }
+  func localHostRecord(of host: Int) throws -> HostRecord {
+    guard let plan = hosts[host].files.plan else { throw UnavailableError(operation: "read the plan") }
     return plan
   }
 
@@ -68,7 +68,7 @@ struct ModelCluster {
     hosts.lastIndex { $0.address == address && $0.isPowered }
   }
 
-  func reaches(_ client: Int, _ server: Int) -> Bool {
+  func canReach(_ client: Int, _ server: Int) -> Bool {
     guard let processes = hosts[server].processes else { return false }
     if client == server { return true }
     return !hosts[client].isFirewalled && !hosts[server].isFirewalled && !processes.isLoopbackOnly
@@ -76,25 +76,25 @@ struct ModelCluster {
   }
 
   /// Returns true if `host` accepts the certificate of `peer`.
-  func verifies(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
+  func acceptsCertificate(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
     guard let certificate = hosts[peer].files.certificate else { return false }
     let now = checksDates ? time(on: host) : nil
     return hosts[host].files.caBundle?.verifies(certificate, at: now) == true
   }
 
   /// Returns true if mutual TLS with a deny list succeeds.
-  func connects(_ client: Int, _ server: Int) -> Bool {
-    reaches(client, server) && verifies(client, server) && verifies(server, client)
+  func canConnectWithTLS(_ client: Int, _ server: Int) -> Bool {
+    canReach(client, server) && acceptsCertificate(client, server) && acceptsCertificate(server, client)
       && !hosts[server].files.history.removed.contains(hosts[client].files.certificate?.uid ?? "")
   }
 
   /// Returns the control plane hosts that accept a request of `client`. Their bootstrap port
   /// ignores the dates of client certificates and the deny list.
   func bootstrapServers(of client: Int, at addresses: [IPv4Address]? = nil) -> [Int] {
-    (addresses ?? hosts[client].others(with: .controlPlane).map(\.address)).compactMap(host(at:))
+    (addresses ?? hosts[client].otherHosts(with: .controlPlane).map(\.address)).compactMap(host(at:))
       .filter {
-        hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && reaches(client, $0)
-          && verifies(client, $0) && verifies($0, client, checksDates: false)
+        hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && canReach(client, $0)
+          && acceptsCertificate(client, $0) && acceptsCertificate($0, client, checksDates: false)
       }
   }
 
@@ -106,7 +106,7 @@ struct ModelCluster {
     return hosts.indices.filter { peer in
       guard hosts[peer].processes != nil, let data = hosts[peer].files.member, data.store == store
       else { return false }
-      return stores[store].members.contains { $0.id == data.id } && connects(host, peer)
+      return stores[store].members.contains { $0.id == data.id } && canConnectWithTLS(host, peer)
     }
   }
 
@@ -118,21 +118,21 @@ struct ModelCluster {
   }
 
   /// Returns a host whose member serves the requests of `client`.
-  func endpoint(for client: Int, includesOwn: Bool = true) throws -> Int {
+  func endpointHost(for client: Int, includesOwn: Bool = true) throws -> Int {
     if includesOwn, servingStore(on: client) != nil { return client }
-    for record in hosts[client].others(with: .store) {
-      if let server = host(at: record.address), connects(client, server),
+    for record in hosts[client].otherHosts(with: .store) {
+      if let server = host(at: record.address), canConnectWithTLS(client, server),
         servingStore(on: server) != nil
       {
         return server
       }
     }
-    throw Unavailable(operation: "connect to the store")
+    throw UnavailableError(operation: "connect to the store")
   }
 
   /// Returns the store that serves the requests of `client`.
-  func store(for client: Int, includesOwn: Bool = true) throws -> Int {
-    let server = try endpoint(for: client, includesOwn: includesOwn)
+  func storeIndex(for client: Int, includesOwn: Bool = true) throws -> Int {
+    let server = try endpointHost(for: client, includesOwn: includesOwn)
     return hosts[server].files.member?.store ?? 0
   }
 
@@ -141,7 +141,7 @@ struct ModelCluster {
     guard let store = servingStore(on: server) else { return }
     let remaining = reachableVoters(of: server).count { hosts[$0].files.member?.id != id }
     guard remaining > stores[store].voters.count(where: { $0.id != id }) / 2 else {
-      throw Unavailable(operation: "remove a member")
+      throw UnavailableError(operation: "remove a member")
     }
     stores[store].members.removeAll { $0.id == id }
   }
@@ -151,13 +151,13 @@ struct ModelCluster {
     guard hosts[host].processes != nil, hosts[host].files.member == nil,
       let plan = hosts[host].files.plan, plan.roles.contains(.store)
     else { return }
-    guard !hosts[host].others(with: .store).isEmpty else {
-      require(stores.isEmpty, "\(plan.name) created an empty store")
-      hosts[host].files.member = add(ModelClusterStore(members: []), on: plan)
+    guard !hosts[host].otherHosts(with: .store).isEmpty else {
+      checkInvariant(stores.isEmpty, "\(plan.name) created an empty store")
+      hosts[host].files.member = addStore(ModelClusterStore(members: []), on: plan)
       return
     }
-    guard let store = try? store(for: host, includesOwn: false),
-      let entry = stores[store].members(for: plan).entry, entry.name.isEmpty,
+    guard let store = try? storeIndex(for: host, includesOwn: false),
+      let entry = stores[store].memberPlan(for: plan).entry, entry.name.isEmpty,
       let index = stores[store].members.firstIndex(of: entry)
     else { return }
     stores[store].members[index].name = hosts[host].memberName
@@ -165,10 +165,10 @@ struct ModelCluster {
   }
 
   /// Adds a store whose only member is on `host`.
-  mutating func add(_ store: ModelClusterStore, on host: HostRecord) -> ModelHost.MemberData {
+  mutating func addStore(_ store: ModelClusterStore, on host: HostRecord) -> ModelHost.MemberData {
     var store = store
-    let (id, own) = (UInt64(nextID()), store.members(for: host))
-    store.members = [MemberPlan.Entry(id: id, name: own.name, peerURLs: [own.peerURL])]
+    let (id, own) = (UInt64(nextID()), store.memberPlan(for: host))
+    store.members = [MemberPlan.MemberEntry(id: id, name: own.name, peerURLs: [own.peerURL])]
     stores.append(store)
     return ModelHost.MemberData(store: stores.count - 1, id: id)
   }

@@ -3,7 +3,7 @@ import ClusterCore
 
 /// A store as one linearizable value. The scenario `store` tests its replication.
 struct ModelClusterStore {
-  var members: [MemberPlan.Entry]
+  var members: [MemberPlan.MemberEntry]
   private(set) var records = HostRecords()
   var caBundle: ModelCABundle? { didSet { revision += 1 } }
   /// The value that a user has written last.
@@ -11,19 +11,19 @@ struct ModelClusterStore {
   /// Increases with each change that a host agent watches.
   private(set) var revision = 1
 
-  init(members: [MemberPlan.Entry]) {
+  init(members: [MemberPlan.MemberEntry]) {
     self.members = members
   }
 
   /// A new member votes only after it has started.
-  var voters: [MemberPlan.Entry] { members.filter { !$0.name.isEmpty } }
+  var voters: [MemberPlan.MemberEntry] { members.filter { !$0.name.isEmpty } }
 
   mutating func commit(_ writes: [HostRecords.Write]) {
     for write in writes { records.apply(write) }
     revision += 1
   }
 
-  func members(for host: HostRecord) -> MemberPlan {
+  func memberPlan(for host: HostRecord) -> MemberPlan {
     MemberPlan(name: host.name + "-store", peerURL: "\(host.address.bits)", members: members)
   }
 }

@@ -11,7 +11,7 @@ struct ModelEffect {
   }
 
   /// Creates an effect that has no further effects.
-  static func write(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self {
+  static func leafEffect(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self {
     Self(step) { cluster in
       try body(&cluster)
       return []
@@ -20,7 +20,7 @@ struct ModelEffect {
 }
 
 extension Array {
-  func effects(_ perform: @escaping (inout ModelCluster, Element) throws -> [ModelEffect])
+  func mapToEffects(_ perform: @escaping (inout ModelCluster, Element) throws -> [ModelEffect])
     -> [ModelEffect]
   {
     map { step in ModelEffect(step) { try perform(&$0, step) } }

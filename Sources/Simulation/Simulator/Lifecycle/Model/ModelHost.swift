@@ -65,7 +65,7 @@ struct ModelHost {
     var revision = 0
     var savedServers: HostList?
     var savedCABundle: ModelCABundle?
-    var rotationHosts = RotationPlan.Hosts()
+    var rotationHosts = RotationPlan.ReportingHosts()
   }
 
   /// The response to a request to join or to renew.
@@ -84,7 +84,7 @@ struct ModelHost {
       + (roles.contains(.controlPlane) ? ["apiserver"] : []) + ["agent"]
   }
 
-  func others(with role: HostRoles) -> [HostRecord] {
+  func otherHosts(with role: HostRoles) -> [HostRecord] {
     files.servers.hosts(with: role, excluding: name)
   }
 

@@ -2,7 +2,7 @@ public import Base
 public import Netlink
 
 /// The generic netlink requests for the cluster's WireGuard device; linux/wireguard.h.
-public struct WireGuardFamily: Sendable {
+public struct WireGuardNetlinkFamily: Sendable {
   /// The kernel assigns the message type when it loads the module.
   private let type: UInt16
 
@@ -48,7 +48,7 @@ public struct WireGuardFamily: Sendable {
   public var getDevice: NetlinkMessage { request(command: 0, flags: .dump, []) }
 
   /// Reads the responses to `getDevice`. One peer can continue in the next message.
-  public static func device(in messages: [NetlinkMessage]) throws(NetlinkError) -> WireGuardDevice {
+  public static func parseDevice(in messages: [NetlinkMessage]) throws(NetlinkError) -> WireGuardDevice {
     var device = WireGuardDevice()
     for message in messages {
       let fields = try message.attributes(after: headerBytes)
@@ -56,14 +56,14 @@ public struct WireGuardFamily: Sendable {
         device.publicKey = WireGuardKey(bytes: key.value)
       }
       if let port = fields[type: DeviceField.port] { device.port = try port.number(UInt16.self) }
-      for entry in try fields[type: DeviceField.peers]?.nested() ?? [] {
-        let peer = try entry.nested()
+      for entry in try fields[type: DeviceField.peers]?.nestedAttributes() ?? [] {
+        let peer = try entry.nestedAttributes()
         guard let bytes = peer[type: PeerField.publicKey]?.value,
           let key = WireGuardKey(bytes: bytes)
         else { throw .malformed }
         var ranges = device.allowedIPs[key] ?? []
-        for item in try peer[type: PeerField.allowedIPs]?.nested() ?? [] {
-          ranges.insert(try range(item.nested()))
+        for item in try peer[type: PeerField.allowedIPs]?.nestedAttributes() ?? [] {
+          ranges.insert(try parseAllowedIP(item.nestedAttributes()))
         }
         device.allowedIPs[key] = ranges
       }
@@ -71,15 +71,15 @@ public struct WireGuardFamily: Sendable {
     return device
   }
 
-  public func set(privateKey: Bytes) -> NetlinkMessage {
+  public func makeSetRequest(privateKey: Bytes) -> NetlinkMessage {
     request(command: 1, [.init(DeviceField.privateKey, bytes: privateKey)])
   }
 
-  public func set(port: UInt16) -> NetlinkMessage {
+  public func makeSetRequest(port: UInt16) -> NetlinkMessage {
     request(command: 1, [.init(DeviceField.port, number: port)])
   }
 
-  public func request(for change: WireGuardPlan.Change) -> NetlinkMessage {
+  public func request(for change: WireGuardPlan.PeerChange) -> NetlinkMessage {
     let peer: [NetlinkAttribute]
     switch change {
     case .remove(let key):
@@ -92,7 +92,7 @@ public struct WireGuardFamily: Sendable {
         .init(PeerField.publicKey, bytes: key.bytes),
         .init(PeerField.flags, number: PeerField.replaceAllowedIPsFlag),
         .init(PeerField.endpoint, bytes: Self.socketAddress(endpoint)),
-        .init(PeerField.allowedIPs, nesting: allowedIPs.map(Self.attribute)),
+        .init(PeerField.allowedIPs, nesting: allowedIPs.map(Self.allowedIPAttribute)),
       ]
     }
     return request(command: 1, [.init(DeviceField.peers, nesting: [.init(0, nesting: peer)])])
@@ -117,7 +117,7 @@ public struct WireGuardFamily: Sendable {
     return Bytes(bytes + [UInt8](repeating: 0, count: 8))
   }
 
-  private static func attribute(_ range: IPRange) -> NetlinkAttribute {
+  private static func allowedIPAttribute(_ range: IPRange) -> NetlinkAttribute {
     let family: UInt16 = range.family == .v4 ? 2 : 10
     return NetlinkAttribute(
       0,
@@ -127,7 +127,7 @@ public struct WireGuardFamily: Sendable {
       ])
   }
 
-  private static func range(_ fields: [NetlinkAttribute]) throws(NetlinkError) -> IPRange {
+  private static func parseAllowedIP(_ fields: [NetlinkAttribute]) throws(NetlinkError) -> IPRange {
     guard let address = try fields[type: RangeField.address]?.address(),
       let length = try fields[type: RangeField.prefixLength]?.number(UInt8.self),
       length <= address.family.addressBits

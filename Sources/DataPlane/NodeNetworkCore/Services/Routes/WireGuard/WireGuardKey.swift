@@ -25,12 +25,12 @@ public struct WireGuardKey: Hashable, Sendable, CustomStringConvertible {
 
   public static func storeKey(_ node: String) -> Bytes { Bytes(joining: [prefix, Bytes(node)]) }
 
-  static func node(in key: Bytes) -> String? {
+  static func nodeName(in key: Bytes) -> String? {
     key.hasPrefix(prefix) ? key.dropFirst(prefix.count).text : nil
   }
 
   /// Returns the keys in the Node annotations of a `TableFile`, by node name.
-  public static func all(inTable text: Bytes) throws -> [String: WireGuardKey] {
+  public static func keysByNode(inTable text: Bytes) throws -> [String: WireGuardKey] {
     // Most files have no keys, and a large file is expensive to parse again.
     guard text.array.contains(annotation.utf8) else { return [:] }
     let documents = try YAMLDocument.documents(in: text, options: YAMLOptions(valuesMax: 1 << 23))

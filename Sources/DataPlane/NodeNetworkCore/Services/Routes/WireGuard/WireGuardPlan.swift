@@ -16,18 +16,18 @@ public struct WireGuardDevice: Equatable, Sendable {
 /// A node without a usable key gets no peer. Its routes still lead to the device, which drops the
 /// packets.
 public struct WireGuardPlan: Sendable {
-  public private(set) var changes: [Change] = []
+  public private(set) var changes: [PeerChange] = []
   /// One message for each node that gets no peer.
   public private(set) var problems: [String] = []
 
-  public enum Change: Equatable, Sendable {
+  public enum PeerChange: Equatable, Sendable {
     case remove(WireGuardKey)
     case set(WireGuardKey, endpoint: IPv4Address, allowedIPs: [IPRange])
   }
 
   /// `peers` has one entry for each node and IP family. `keys` holds the keys by node name.
-  public init(peers: [Peer], keys: [String: WireGuardKey], device: WireGuardDevice) {
-    func isConfigured(_ peer: Peer) -> Bool {
+  public init(peers: [PeerNode], keys: [String: WireGuardKey], device: WireGuardDevice) {
+    func isConfigured(_ peer: PeerNode) -> Bool {
       keys[peer.name].flatMap { device.allowedIPs[$0] }?.contains(peer.podRange) == true
     }
     var desired: [WireGuardKey: (endpoint: IPv4Address, ranges: Set<IPRange>)] = [:]
@@ -56,7 +56,7 @@ public struct WireGuardPlan: Sendable {
       "pod traffic to node \($0.key) is dropped: \($0.value)"
     }
     let stale = device.allowedIPs.keys.filter { desired[$0] == nil }
-    changes = stale.sorted { $0.bytes < $1.bytes }.map(Change.remove)
+    changes = stale.sorted { $0.bytes < $1.bytes }.map(PeerChange.remove)
     for (key, peer) in desired.sorted(by: { $0.key.bytes < $1.key.bytes })
     where device.allowedIPs[key] != peer.ranges {
       changes.append(.set(key, endpoint: peer.endpoint, allowedIPs: peer.ranges.sorted()))

@@ -15,12 +15,12 @@ struct AutoscalerScenario: WorkloadScenario {
   private let workload: UserWorkload
   private let limits: ScalingChecker.Limits
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     workload = UserWorkload(
-      kind: [.deployment, .replicaSet][random.below(2)], namespace: "default", name: "web")
+      kind: [.deployment, .replicaSet][random.randomBelow(2)], namespace: "default", name: "web")
     limits = ScalingChecker.Limits(
-      replicas: Int64(1 + random.below(2))...Int64(4 + random.below(2)),
-      stepUp: Int64(1 + random.below(2)), windowSeconds: Int64(15 + random.below(6)))
+      replicas: Int64(1 + random.randomBelow(2))...Int64(4 + random.randomBelow(2)),
+      stepUp: Int64(1 + random.randomBelow(2)), windowSeconds: Int64(15 + random.randomBelow(6)))
   }
 
   var reconcilers: [any Reconciler] {
@@ -35,9 +35,9 @@ struct AutoscalerScenario: WorkloadScenario {
   var actions: [UserAction] {
     [
       .create(workload.key, .object(workload.json)), .create(Self.key, ["spec": spec]),
-      .recurring(Self.spreadLoad), Self.load("cpu=400m"), .deleteAnyPod(),
+      .recurring(Self.podLoadUpdateStep), Self.setLoadAction("cpu=400m"), .deleteAnyPod(),
       .wait(until: "the maximum is reached") { replicas(in: $0) == limits.replicas.upperBound },
-      Self.load("cpu=10m"),
+      Self.setLoadAction("cpu=10m"),
       .wait(until: "the minimum is reached") { replicas(in: $0) == limits.replicas.lowerBound },
       .delete(Self.key),
     ]
@@ -45,15 +45,15 @@ struct AutoscalerScenario: WorkloadScenario {
 
   var checkers: [any HistoryChecker] { [ScalingChecker(target: workload.key, limits: limits)] }
 
-  var milestones: [Milestone] {
+  var milestones: [RequiredEvent] {
     ["cpu resource above target", "All metrics below target"].map { reason in
-      Milestone("a rescale for \(reason)") {
+      RequiredEvent("a rescale for \(reason)") {
         $0.kind == .event && $0.new.map(CoreV1.Event.init)?.message.hasSuffix(reason) == true
       }
     }
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let (desired, pods) = (replicas(in: view), view.objects(.pod))
     let counts =
@@ -87,13 +87,13 @@ struct AutoscalerScenario: WorkloadScenario {
   }
 
   /// Annotates the autoscaler with the usage that each pod should report.
-  private static func load(_ usage: String) -> UserAction {
+  private static func setLoadAction(_ usage: String) -> UserAction {
     .edit(key, as: AnyKind.Object.self) { $0.metadata.annotations = StringMap(["load": usage]) }
   }
 
-  private static func spreadLoad(_ context: inout UserAction.Context) -> Step? {
+  private static func podLoadUpdateStep(_ context: inout UserAction.Context) -> Step? {
     guard let load = context.view[key]?.meta.annotations["load"],
-      let pod = context.anyPod(where: {
+      let pod = context.randomPod(where: {
         $0.pod?.isReady == true && $0.meta.annotations[HollowNode.usageAnnotation] != load
       })
     else { return nil }

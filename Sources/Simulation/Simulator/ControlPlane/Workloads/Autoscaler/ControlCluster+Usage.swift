@@ -2,11 +2,11 @@ import Base
 import Objects
 import ReconcilerKit
 
-extension ControlCluster {
+extension SimulatedControlPlane {
   /// Simulates the metrics API by querying the hollow nodes. It occasionally fails during the fault
   /// phase.
   func queryUsage(_ request: UsageRequest) -> UsageResponse.Outcome {
-    if !isFaultFree, world.random.chance(Ratio(1, in: 10)) {
+    if !isFaultFree, world.random.randomBool(Probability(1, in: 10)) {
       return .failed(reason: "no API server answers")
     }
     let usages = nodes.compactMap { $0.usage(in: self) }

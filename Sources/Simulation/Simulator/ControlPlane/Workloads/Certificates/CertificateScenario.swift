@@ -15,7 +15,7 @@ struct CertificateScenario: WorkloadScenario {
   let reconcilers: [any Reconciler]
   let checkers: [any HistoryChecker] = [CertificateChecker()]
   let milestones = [
-    Milestone("a request is removed") { $0.kind == .certificateSigningRequest && $0.new == nil }
+    RequiredEvent("a request is removed") { $0.kind == .certificateSigningRequest && $0.new == nil }
   ]
   private(set) var actions: [UserAction] = []
 
@@ -29,7 +29,7 @@ struct CertificateScenario: WorkloadScenario {
     -----END CERTIFICATE REQUEST-----
     """
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     plan.nodes = ["n1"]
     var signers = CertificateSigners()
     // Real signatures are random, and a seed must replay exactly.
@@ -40,10 +40,10 @@ struct CertificateScenario: WorkloadScenario {
       SigningReconciler(signers: signers), NodeCertificateApprover(), SigningRequestCleaner(),
     ]
     var sequences = [
-      [Self.createRequest("approved", .client), Self.decide("approved", .approved)],
-      [Self.createRequest("denied", .client), Self.decide("denied", .denied)],
-      [Self.createRequest("old", .client), Self.decide("old", .approved, secondsAgo: 3590)],
-      [Self.createRequest("unfit", .nodeServing), Self.decide("unfit", .approved)],
+      [Self.createRequest("approved", .client), Self.addDecision("approved", .approved)],
+      [Self.createRequest("denied", .client), Self.addDecision("denied", .denied)],
+      [Self.createRequest("old", .client), Self.addDecision("old", .approved, secondsAgo: 3590)],
+      [Self.createRequest("unfit", .nodeServing), Self.addDecision("unfit", .approved)],
       [
         Self.createRequest("foreign", .nodeClient, by: "n2"),
         Self.createRequest("renewal", .nodeClient),
@@ -51,12 +51,12 @@ struct CertificateScenario: WorkloadScenario {
       Self.permitRenewals,
     ]
     while !sequences.isEmpty {
-      actions.append(sequences[random.below(sequences.count)].removeFirst())
+      actions.append(sequences[random.randomBelow(sequences.count)].removeFirst())
       sequences.removeAll(where: \.isEmpty)
     }
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let found = cluster.view.objects(.certificateSigningRequest).map { stored in
       let request = SigningRequest(stored.json)
       let fields = [stored.meta.name] + request.conditions.map(\.type)
@@ -66,7 +66,7 @@ struct CertificateScenario: WorkloadScenario {
       "approved Approved issued", "denied Denied", "unfit Approved Failed", "foreign",
       "renewal Approved issued",
     ]
-    return EndState.differences(expected: expected, found: found)
+    return EndStateDescription.differences(expected: expected, found: found)
   }
 
   private static func createRequest(
@@ -82,7 +82,7 @@ struct CertificateScenario: WorkloadScenario {
     return .create(ObjectKey(.certificateSigningRequest, name: name), ["spec": spec])
   }
 
-  private static func decide(
+  private static func addDecision(
     _ name: String, _ decision: SigningRequest.Decision, secondsAgo: Int64 = 0
   ) -> UserAction {
     UserAction("decide about \(name)") { context in

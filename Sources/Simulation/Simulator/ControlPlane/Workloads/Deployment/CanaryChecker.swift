@@ -22,8 +22,8 @@ struct CanaryChecker: HistoryChecker {
       }
     }
     for change in moment.changes where change.kind == .replicaSet {
-      guard let set = change.new, Self.size(set) > max(1, Self.size(change.old)),
-        view.objects(.replicaSet).count(where: { Self.size($0) > 0 }) > 1
+      guard let set = change.new, Self.replicaCount(set) > max(1, Self.replicaCount(change.old)),
+        view.objects(.replicaSet).count(where: { Self.replicaCount($0) > 0 }) > 1
       else { continue }
       let readyMilliseconds =
         firstReady[set.meta.uid].map { moment.at.wall.milliseconds - $0.milliseconds } ?? 0
@@ -34,7 +34,7 @@ struct CanaryChecker: HistoryChecker {
     return nil
   }
 
-  private static func size(_ set: StoredObject?) -> Int64 {
+  private static func replicaCount(_ set: StoredObject?) -> Int64 {
     set?.specReplicas ?? 0
   }
 }

@@ -17,18 +17,18 @@ struct CanaryScenario: WorkloadScenario {
     customGroup: "keelson.dev", plural: "rollouts", isNamespaced: true)
 
   let reconcilers: [any Reconciler] = [
-    SimulatedController(RolloutController(), name: "rollouts"), DefinitionReconciler(),
+    SimulatedController(RolloutController(), name: "rollouts"), CRDReconciler(),
     DeploymentReconciler(kinds: [.configMap]), ReplicaSetReconciler(),
   ]
-  let checkers: [any HistoryChecker] = [WeightChecker(service: service)]
+  let checkers: [any HistoryChecker] = [TrafficWeightChecker(service: service)]
   let milestones = [
-    Milestone("a Service has weights") {
+    RequiredEvent("a Service has weights") {
       $0.new?.meta.annotations[TrafficWeights.annotation] != nil
     }
   ]
   let actions: [UserAction]
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     func setImage(_ image: String) -> UserAction {
       .edit(Self.web, as: AppsV1.Deployment.self) {
         $0.spec.template = Self.template(app: "web", image: image)
@@ -47,9 +47,9 @@ struct CanaryScenario: WorkloadScenario {
       },
       .create(Self.service, ["spec": ["clusterIP": "None", "selector": ["app": "web"]]]),
       .create(Self.web, Self.deployment), awaitStable("app:v1"),
-      setImage("app:v2"), .sleep(for: .seconds(random.below(3))), .deleteAnyPod(),
+      setImage("app:v2"), .sleep(for: .seconds(random.randomBelow(3))), .deleteAnyPod(),
       awaitStable("app:v2"),
-      setImage("app:v3"), .sleep(for: .seconds(random.below(4))), setImage("app:v4"),
+      setImage("app:v3"), .sleep(for: .seconds(random.randomBelow(4))), setImage("app:v4"),
     ]
   }
 
@@ -80,7 +80,7 @@ struct CanaryScenario: WorkloadScenario {
     ]
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     Self.differences(in: cluster.view, image: "app:v4")
   }
 
@@ -90,7 +90,7 @@ struct CanaryScenario: WorkloadScenario {
     }
     let phase = view.objects(rollouts).first?.json["status"]?["phase"]?.string ?? "missing"
     let hasWeights = view[service]?.meta.annotations[TrafficWeights.annotation] != nil
-    return EndState.differences(expected: [image, image], found: images)
+    return EndStateDescription.differences(expected: [image, image], found: images)
       + (phase == "Healthy" ? [] : ["the Rollout is \(phase)"])
       + (hasWeights ? ["the Service still has weights"] : [])
   }

@@ -17,19 +17,19 @@ struct ConfigurationScenario: WorkloadScenario {
   ]
   let checkers: [any HistoryChecker] = [CanaryChecker()]
   let milestones = [
-    Milestone("a rollout is reverted") { $0.createdEvent?.reason == "RolloutReverted" }
+    RequiredEvent("a rollout is reverted") { $0.createdEvent?.reason == "RolloutReverted" }
   ]
   let actions: [UserAction]
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     func setColor(_ colour: String) -> UserAction {
       .edit(Self.configMapKey, as: CoreV1.ConfigMap.self) { $0.data["colour"] = colour }
     }
     actions = [
       .create(Self.configMapKey, ["data": ["colour": "red"]]),
-      .create(Self.web, Self.deployment(surge: Int64(random.below(3)))),
-      .sleep(for: .seconds(random.below(4))), setColor("green"),
-      .sleep(for: .seconds(random.below(6))), setColor("blue"), .deleteAnyPod(),
+      .create(Self.web, Self.makeDeployment(surge: Int64(random.randomBelow(3)))),
+      .sleep(for: .seconds(random.randomBelow(4))), setColor("green"),
+      .sleep(for: .seconds(random.randomBelow(6))), setColor("blue"), .deleteAnyPod(),
       .wait(until: "all pods are blue") { Self.differences(in: $0).isEmpty },
       // Enable reverting only now, because faults could make healthy rollouts miss their deadline.
       .edit(Self.web, as: AppsV1.Deployment.self) {
@@ -48,7 +48,7 @@ struct ConfigurationScenario: WorkloadScenario {
     ]
   }
 
-  private static func deployment(surge: Int64) -> JSONValue {
+  private static func makeDeployment(surge: Int64) -> JSONValue {
     var template = template(app: "web")
     template.spec.volumes = [.init(value: ["name": "v", "configMap": ["name": "paint"]])]
     let annotations: JSONValue = [
@@ -64,7 +64,7 @@ struct ConfigurationScenario: WorkloadScenario {
     ]
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     Self.differences(in: cluster.view)
   }
 
@@ -78,7 +78,7 @@ struct ConfigurationScenario: WorkloadScenario {
       pod.isAvailable
         ? view.configMap(of: pod)?.data["colour"] ?? "?" : "not ready"
     }
-    return EndState.differences(expected: ["blue", "blue", "blue"], found: colours)
+    return EndStateDescription.differences(expected: ["blue", "blue", "blue"], found: colours)
       + (isComplete ? [] : ["the rollout is not complete"])
   }
 }

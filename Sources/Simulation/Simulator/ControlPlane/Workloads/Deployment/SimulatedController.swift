@@ -13,25 +13,25 @@ import Schemas
 struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   let name: String
   let electsLeader = true
-  let collections: [Collection]
+  let collections: [KeyCollection]
   private let controller: Base
 
   init(_ controller: Base, name: String) {
     (self.controller, self.name) = (controller, name)
     let builtIn = controller.collections.map(\.storeKind).filter { !$0.isCustom }
-    collections = (builtIn + [.customResourceDefinition]).map(Collection.objects) + [.customObjects]
+    collections = (builtIn + [.customResourceDefinition]).map(KeyCollection.objects) + [.customObjects]
   }
 
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard (new ?? old)?.objectKey?.kind != .customResourceDefinition else { return [] }
-    return controller.keys(old: old, new: new, in: ControllerCache(view))
+    return controller.keysToReconcile(old: old, new: new, in: ControllerCache(view))
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     // A real controller starts only after it has listed all its collections.
     for collection in controller.collections
     where view.types.storedKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {
-      return Plan(requeueAfter: .milliseconds(100))
+      return ReconcilePlan(requeueAfter: .milliseconds(100))
     }
     var (controller, visible) = (controller, view)
     if context.plantedBug.is(.podsBeforeWeights), case .key(.object(let key)) = key,
@@ -42,17 +42,17 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
     let step = controller.reconcile(key, in: ControllerCache(visible), now: context.now)
     let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
     // The requests of different keys are concurrent, so one may overtake another.
-    if !writes.isEmpty, context.random.chance(Ratio(1, in: 3)) {
-      return Plan(requeueAfter: .milliseconds(100))
+    if !writes.isEmpty, context.random.randomBool(Probability(1, in: 3)) {
+      return ReconcilePlan(requeueAfter: .milliseconds(100))
     }
     let wait = step.wakeTime.map {
       Duration.milliseconds($0.milliseconds - context.now.milliseconds)
     }
-    return Plan(
+    return ReconcilePlan(
       writes.compactMap { intent(for: $0, in: view) }.map { Step([$0]) }, requeueAfter: wait)
   }
 
-  private func intent(for write: APIWrite, in view: ClusterView) -> Intent? {
+  private func intent(for write: APIWrite, in view: ClusterView) -> WriteIntent? {
     // The path ends with `namespaces/<namespace>/<plural>[/<name>[/status]]`.
     let parts = Array(write.path.split(byte: "/").map(String.init).drop { $0 != "namespaces" })
     guard let collection = controller.collections.first(where: { $0.storeKind.plural == parts[2] }),

@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// Checks that no version gets traffic unintentionally: the Service has weights before a second
 /// version gets its first pod, and a version has weight 0 when it loses its last pod.
-struct WeightChecker: HistoryChecker {
+struct TrafficWeightChecker: HistoryChecker {
   static let name = "weights"
   let service: ObjectKey
 

@@ -15,7 +15,7 @@ struct DisruptionScenario: WorkloadScenario {
     DisruptionReconciler(), DeploymentReconciler(kinds: []), ReplicaSetReconciler(),
   ]
   let checkers: [any HistoryChecker] = [DisruptionChecker(healthyMin: 2)]
-  let milestones = [Milestone("a healthy pod is evicted", isReached: DisruptionChecker.isEviction)]
+  let milestones = [RequiredEvent("a healthy pod is evicted", isReached: DisruptionChecker.isEviction)]
   private(set) var actions: [UserAction]
   private var web = UserWorkload(kind: .deployment, namespace: "default", name: "web")
   private let rule: Rule
@@ -28,26 +28,26 @@ struct DisruptionScenario: WorkloadScenario {
   ]
   private static let budget = ObjectKey(.podDisruptionBudget, namespace: "default", name: "web")
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
-    rule = Self.rules[random.below(Self.rules.count)]
-    web.replicas = 3 + random.below(2)
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
+    rule = Self.rules[random.randomBelow(Self.rules.count)]
+    web.replicas = 3 + random.randomBelow(2)
     var spec = PolicyV1.PodDisruptionBudgetSpec { $0.selector = .init(app: "web") }
     spec.json[rule.field] = rule.value
-    if random.chance(Ratio(1, in: 2)) { spec.unhealthyPodEvictionPolicy = "AlwaysAllow" }
+    if random.randomBool(Probability(1, in: 2)) { spec.unhealthyPodEvictionPolicy = "AlwaysAllow" }
     actions = [.create(web.key, .object(web.json)), .create(Self.budget, ["spec": spec.value])]
     for _ in 0..<3 {
       actions.append(Self.evict(where: \.isAvailable))
-      switch random.below(4) {
+      switch random.randomBelow(4) {
       case 0: actions.append(.deleteAnyPod())
-      case 1: actions += Self.drain(plan.nodes[random.below(plan.nodes.count)])
-      case 2: web.replicas = 3 + random.below(2)
+      case 1: actions += Self.drain(plan.nodes[random.randomBelow(plan.nodes.count)])
+      case 2: web.replicas = 3 + random.randomBelow(2)
       default: web.version = 2
       }
-      actions.append(.edit(web.key, as: AnyKind.Workload.self, change: web.change))
+      actions.append(.edit(web.key, as: AnyKind.Workload.self, change: web.applyDesiredFields))
     }
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let desired = web.replicas == 3 ? 2 : rule.ofFour
     let expected = [
       "expectedPods=\(web.replicas)", "currentHealthy=\(web.replicas)", "desiredHealthy=\(desired)",
@@ -57,7 +57,7 @@ struct DisruptionScenario: WorkloadScenario {
     let pods = cluster.view.objects(.pod).map {
       "\($0.firstImage) ready=\($0.isAvailable)"
     }
-    return EndState.differences(
+    return EndStateDescription.differences(
       expected: expected + repeatElement("app:v\(web.version) ready=true", count: web.replicas),
       found: (status?.members ?? []).map { "\($0.name)=\($0.value.text())" } + pods)
   }
@@ -65,13 +65,13 @@ struct DisruptionScenario: WorkloadScenario {
   /// Retries until the budget allows evicting one of the matching pods.
   private static func evict(where matches: @escaping (StoredObject) -> Bool) -> UserAction {
     UserAction("evict a pod") { context in
-      context.anyPod(where: matches).map { eviction(of: $0, context) } ?? .wait
+      context.randomPod(where: matches).map { evictionDecision(of: $0, context) } ?? .wait
     }
   }
 
   private static func drain(_ node: String) -> [UserAction] {
     var evictAll = UserAction("drain \(node)") { context in
-      context.anyPod { $0.pod?.node == node }.map { eviction(of: $0, context) } ?? .done
+      context.randomPod { $0.pod?.node == node }.map { evictionDecision(of: $0, context) } ?? .done
     }
     evictAll.isRepeated = true
     let key = ObjectKey(.node, name: node)
@@ -81,7 +81,7 @@ struct DisruptionScenario: WorkloadScenario {
     ]
   }
 
-  private static func eviction(of pod: StoredObject, _ context: UserAction.Context)
+  private static func evictionDecision(of pod: StoredObject, _ context: UserAction.Context)
     -> UserAction.Decision
   {
     (try? .write(VoluntaryEviction.step(evicting: pod, in: context.view, at: context.cluster.now)))

@@ -13,19 +13,19 @@ struct CronJobScenario: WorkloadScenario {
 
   let reconcilers: [any Reconciler] = [CronJobReconciler(), JobReconciler()]
   let checkers: [any HistoryChecker] = [CronStartChecker(), JobCountChecker()]
-  let milestones = [Milestone("a Job is started") { $0.kind == .job && $0.created != nil }]
+  let milestones = [RequiredEvent("a Job is started") { $0.kind == .job && $0.created != nil }]
   private(set) var actions: [UserAction] = []
   private let historyLimit: Int64
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     // Faults continue past the second scheduled run.
     plan.faultTime = .seconds(70)
-    historyLimit = Int64(random.below(2))
+    historyLimit = Int64(random.randomBelow(2))
     let keys = ["slow", "brief"].map { ObjectKey(.cronJob, namespace: "default", name: $0) }
-    let policy: JSONValue = random.chance(Ratio(2, in: 3)) ? "Forbid" : "Replace"
+    let policy: JSONValue = random.randomBool(Probability(2, in: 3)) ? "Forbid" : "Replace"
     actions = [
-      create(keys[0], policy: policy, runSeconds: 62), Self.backdate(keys[0]),
-      create(keys[1], policy: "Allow", runSeconds: 1), Self.backdate(keys[1]),
+      createCronJob(keys[0], policy: policy, runSeconds: 62), Self.backdateCreation(keys[0]),
+      createCronJob(keys[1], policy: "Allow", runSeconds: 1), Self.backdateCreation(keys[1]),
     ]
     for key in keys {
       let started = UserAction.wait(until: "\(key.name) has gone on") { view in
@@ -39,7 +39,7 @@ struct CronJobScenario: WorkloadScenario {
     }
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let unconverged = view.objects(.cronJob).filter { cronJob in
       let finalConditions = view.dependents(of: cronJob.meta.uid).map {
@@ -55,7 +55,7 @@ struct CronJobScenario: WorkloadScenario {
       + orphans.map { "\($0.meta.name) has outlived its Job" }
   }
 
-  private func create(_ key: ObjectKey, policy: JSONValue, runSeconds: Int) -> UserAction {
+  private func createCronJob(_ key: ObjectKey, policy: JSONValue, runSeconds: Int) -> UserAction {
     let template = Self.template(
       app: key.name, restartPolicy: "Never", runMilliseconds: 1_000 * runSeconds)
     let spec: JSONValue = [
@@ -66,7 +66,7 @@ struct CronJobScenario: WorkloadScenario {
     return .create(key, ["spec": spec])
   }
 
-  private static func backdate(_ key: ObjectKey) -> UserAction {
+  private static func backdateCreation(_ key: ObjectKey) -> UserAction {
     UserAction("backdate \(key.name)") { context in
       guard let old = context.view[key] else { return .wait }
       guard old.lastScheduleTime == nil else { return .done }

@@ -11,7 +11,7 @@ struct JobParallelismChecker: HistoryChecker {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), case let spec = BatchV1.Job(job).spec,
       spec.suspend != true,
-      job.jobCondition("FailureTarget") == nil, job.jobCondition("SuccessCriteriaMet") == nil
+      job.trueJobCondition("FailureTarget") == nil, job.trueJobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec.podReplacementPolicy == "Failed"
     let activePods = moment.view.dependents(of: job.meta.uid).filter {
@@ -31,9 +31,9 @@ struct JobParallelismChecker: HistoryChecker {
 /// finishes.
 struct JobCountChecker: HistoryChecker {
   static let name = "job counts"
-  private var tallies: [String: Tally] = [:]
+  private var tallies: [String: JobPodTally] = [:]
 
-  private struct Tally {
+  private struct JobPodTally {
     /// Pods whose finalizer was removed in phase Succeeded. A pod that was deleted first may count
     /// as failed.
     var succeeded: Int64 = 0
@@ -45,17 +45,17 @@ struct JobCountChecker: HistoryChecker {
   mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if change.kind == .pod, let old = change.old, let job = moment.view.job(of: old) {
-        record(from: old, to: change.new, of: job)
+        recordPodChange(from: old, to: change.new, of: job)
       } else if change.kind == .job, let job = change.new, change.old?.finalJobCondition == nil {
-        return validate(job, in: moment.view).map { "\(job.meta.name) \($0)" }
+        return checkJobStatus(job, in: moment.view).map { "\(job.meta.name) \($0)" }
       }
     }
     return nil
   }
 
-  private mutating func record(from old: StoredObject, to new: StoredObject?, of job: StoredObject)
+  private mutating func recordPodChange(from old: StoredObject, to new: StoredObject?, of job: StoredObject)
   {
-    var tally = tallies[job.meta.uid] ?? Tally()
+    var tally = tallies[job.meta.uid] ?? JobPodTally()
     defer { tallies[job.meta.uid] = tally }
     if new?.pod?.phase == .succeeded, let index = old.completionIndex {
       tally.succeededIndexes = tally.succeededIndexes.adding([index])
@@ -63,13 +63,13 @@ struct JobCountChecker: HistoryChecker {
     guard !old.meta.finalizers.isEmpty, new?.meta.finalizers.isEmpty ?? true else { return }
     if old.pod?.phase == .succeeded {
       tally.succeeded += 1
-    } else if !old.mayRun || old.meta.isBeingDeleted || job.jobCondition("FailureTarget") != nil {
+    } else if !old.mayRun || old.meta.isBeingDeleted || job.trueJobCondition("FailureTarget") != nil {
       tally.failed += 1
     }
   }
 
-  private func validate(_ job: StoredObject, in view: ClusterView) -> String? {
-    let tally = tallies[job.meta.uid] ?? Tally()
+  private func checkJobStatus(_ job: StoredObject, in view: ClusterView) -> String? {
+    let tally = tallies[job.meta.uid] ?? JobPodTally()
     let status = BatchV1.Job(job).status
     let (succeeded, failed) = (status.succeeded, status.failed)
     let isFinished = job.finalJobCondition != nil
@@ -94,9 +94,9 @@ struct JobCountChecker: HistoryChecker {
 /// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
   /// The final condition of a Job that has finished.
-  var finalJobCondition: Condition? { jobCondition("Complete") ?? jobCondition("Failed") }
+  var finalJobCondition: Condition? { trueJobCondition("Complete") ?? trueJobCondition("Failed") }
 
-  fileprivate func jobCondition(_ type: String) -> Condition? {
+  fileprivate func trueJobCondition(_ type: String) -> Condition? {
     BatchV1.Job(self).status.conditions.first { $0.type == type && $0.status == "True" }
   }
 

@@ -10,17 +10,17 @@ struct JobExpiryScenario: WorkloadScenario {
   static let name = "job-expiry"
   static let plantedBugs = [PlantedBug.expiredEarly]
 
-  let reconcilers: [any Reconciler] = [JobExpiry(), JobReconciler()]
+  let reconcilers: [any Reconciler] = [JobTTLReconciler(), JobReconciler()]
   let checkers: [any HistoryChecker] = [JobExpiryChecker(), JobCountChecker()]
-  let milestones = [Milestone("a Job expires") { $0.kind == .job && $0.isDeletion }]
+  let milestones = [RequiredEvent("a Job expires") { $0.kind == .job && $0.isDeletion }]
   private(set) var actions: [UserAction] = []
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     let keys = ["good", "bad"].map { ObjectKey(.job, namespace: "default", name: $0) }
-    let seconds = Int64(3 + random.below(10))
+    let seconds = Int64(3 + random.randomBelow(10))
     for (exitCode, key) in keys.enumerated() {
       let template = Self.template(
-        app: key.name, restartPolicy: "Never", runMilliseconds: 1 + random.below(4_000),
+        app: key.name, restartPolicy: "Never", runMilliseconds: 1 + random.randomBelow(4_000),
         exitCode: exitCode)
       let spec: JSONValue = [
         "backoffLimit": 0, "ttlSecondsAfterFinished": .number(seconds), "template": template.value,
@@ -34,7 +34,7 @@ struct JobExpiryScenario: WorkloadScenario {
     actions += [.sleep(for: .seconds(seconds)), extendTTL]
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     (cluster.view.objects(.job) + cluster.view.objects(.pod)).map { "\($0.meta.name) is left" }
   }
 }

@@ -13,49 +13,49 @@ struct JobScenario: WorkloadScenario {
   let reconcilers: [any Reconciler] = [JobReconciler()]
   let checkers: [any HistoryChecker] = [JobParallelismChecker(), JobCountChecker()]
   let milestones = [
-    Milestone("a Job completes") { $0.new?.finalJobCondition?.type == "Complete" }
+    RequiredEvent("a Job completes") { $0.new?.finalJobCondition?.type == "Complete" }
   ]
   private(set) var actions: [UserAction] = []
   /// The expected final condition of each remaining Job.
   private var expectedConditions = ["indexed Complete", "plain Complete"]
 
-  private static let (plain, indexed, third) = (key("plain"), key("indexed"), key("third"))
+  private static let (plain, indexed, third) = (jobKey("plain"), jobKey("indexed"), jobKey("third"))
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     // Each consecutive lost pod doubles the backoff of the next, up to ten minutes.
     plan.convergenceTimeout = .seconds(900)
-    var spec = Self.spec(&random)
+    var spec = Self.randomJobSpec(&random)
     spec.completionMode = "Indexed"
-    if random.chance(Ratio(1, in: 2)) { spec.backoffLimitPerIndex = 50 }
+    if random.randomBool(Probability(1, in: 2)) { spec.backoffLimitPerIndex = 50 }
     actions = [
-      .create(Self.plain, ["spec": Self.spec(&random).value]),
+      .create(Self.plain, ["spec": Self.randomJobSpec(&random).value]),
       .create(Self.indexed, ["spec": spec.value]),
     ]
     for _ in 0..<plan.actionCount / 2 { actions += Self.randomDisruption(&random) }
-    addThird(&random)
+    addThirdJob(&random)
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let found = cluster.view.objects(.job).map {
       "\($0.meta.name) \($0.finalJobCondition?.type ?? "unfinished")"
     }
     let withFinalizers = cluster.view.objects(.pod).filter { !$0.meta.finalizers.isEmpty }
-    return EndState.differences(expected: expectedConditions, found: found)
+    return EndStateDescription.differences(expected: expectedConditions, found: found)
       + withFinalizers.map { "\($0.meta.name) has a finalizer" }
   }
 
-  private static func key(_ name: String) -> ObjectKey {
+  private static func jobKey(_ name: String) -> ObjectKey {
     ObjectKey(.job, namespace: "default", name: name)
   }
 
-  private static func spec(_ random: inout PRNG) -> BatchV1.JobSpec {
+  private static func randomJobSpec(_ random: inout PRNG) -> BatchV1.JobSpec {
     var spec = BatchV1.JobSpec.empty
     spec.completions = 3
-    spec.parallelism = Int64(1 + random.below(2))
+    spec.parallelism = Int64(1 + random.randomBelow(2))
     spec.backoffLimit = 50
-    spec.podReplacementPolicy = random.chance(Ratio(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
+    spec.podReplacementPolicy = random.randomBool(Probability(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
     spec.template = template(
-      app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.below(8_000))
+      app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.randomBelow(8_000))
     return spec
   }
 
@@ -63,10 +63,10 @@ struct JobScenario: WorkloadScenario {
     func edit(_ key: ObjectKey, _ change: @escaping (inout BatchV1.JobSpec) -> Void) -> UserAction {
       .edit(key, as: BatchV1.Job.self) { change(&$0.spec) }
     }
-    let size = Int64(1 + random.below(4))
-    switch random.below(4) {
+    let size = Int64(1 + random.randomBelow(4))
+    switch random.randomBelow(4) {
     case 0:
-      let key = random.chance(Ratio(1, in: 2)) ? plain : indexed
+      let key = random.randomBool(Probability(1, in: 2)) ? plain : indexed
       return [edit(key) { $0.suspend = true }, edit(key) { $0.suspend = false }]
     case 1: return [edit(plain) { $0.parallelism = size }]
     case 2: return [edit(indexed) { ($0.completions, $0.parallelism) = (size, size) }]
@@ -74,23 +74,23 @@ struct JobScenario: WorkloadScenario {
     }
   }
 
-  private mutating func addThird(_ random: inout PRNG) {
+  private mutating func addThirdJob(_ random: inout PRNG) {
     let endless = Self.template(app: "third", restartPolicy: "Never")
     let failing = Self.template(
-      app: "third", restartPolicy: random.chance(Ratio(1, in: 2)) ? "Never" : "OnFailure",
+      app: "third", restartPolicy: random.randomBool(Probability(1, in: 2)) ? "Never" : "OnFailure",
       runMilliseconds: 1_000, exitCode: 1)
-    guard random.chance(Ratio(1, in: 2)) else {
+    guard random.randomBool(Probability(1, in: 2)) else {
       let specs: [JSONValue] = [
         ["backoffLimit": 1, "template": failing.value],
         ["activeDeadlineSeconds": 5, "template": endless.value],
       ]
-      actions.append(.create(Self.third, ["spec": specs[random.below(specs.count)]]))
+      actions.append(.create(Self.third, ["spec": specs[random.randomBelow(specs.count)]]))
       return expectedConditions.append("third Failed")
     }
     let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
     actions += [
       .create(Self.third, ["spec": ["parallelism": 2, "template": endless.value]]),
-      .delete(Self.third, DeleteOptions(propagation: policies[random.below(policies.count)])),
+      .delete(Self.third, DeleteOptions(propagation: policies[random.randomBelow(policies.count)])),
     ]
   }
 }

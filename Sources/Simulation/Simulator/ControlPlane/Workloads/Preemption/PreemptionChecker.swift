@@ -4,7 +4,7 @@ import ReconcilerKit
 /// Checks every bind and preemption in `PreemptionScenario`, by any scheduler.
 struct PreemptionChecker: HistoryChecker {
   static let name = "preemption"
-  private typealias Role = PreemptionScenario.Role
+  private typealias Role = PreemptionScenario.PodRole
 
   /// The number of healthy pods that the budget requires.
   private let minAvailable: Int
@@ -32,7 +32,7 @@ struct PreemptionChecker: HistoryChecker {
     if !node.isEmpty, change.old?.pod?.node.isEmpty == true {
       return checkBind(to: node, moment.view)
     }
-    guard let nominated = Self.nomination(of: pod), nominated != change.old.flatMap(Self.nomination)
+    guard let nominated = Self.nominatedNode(of: pod), nominated != change.old.flatMap(Self.nominatedNode)
     else { return nil }
     allowances[nominated, default: 0] += Role(pod) == .loner ? PreemptionScenario.podsPerNode : 1
     return nil
@@ -42,7 +42,7 @@ struct PreemptionChecker: HistoryChecker {
   {
     let name = victim.meta.name
     let preemptors = view.pods(onNode: "").filter {
-      Self.nomination(of: $0) == node && $0.pod?.priority ?? 0 > victim.pod?.priority ?? 0
+      Self.nominatedNode(of: $0) == node && $0.pod?.priority ?? 0 > victim.pod?.priority ?? 0
         && (Role($0) == .urgent || Role($0) == .loner)
     }
     guard !preemptors.isEmpty else { return "\(name) is preempted, and for no pod that may do so" }
@@ -62,7 +62,7 @@ struct PreemptionChecker: HistoryChecker {
       ? "\(node) has the loner and batch" : nil
   }
 
-  private static func nomination(of pod: StoredObject) -> String? {
+  private static func nominatedNode(of pod: StoredObject) -> String? {
     let node = CoreV1.Pod(pod).status.nominatedNodeName
     return node.isEmpty ? nil : node
   }

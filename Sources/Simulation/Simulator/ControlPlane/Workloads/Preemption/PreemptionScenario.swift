@@ -13,11 +13,11 @@ struct PreemptionScenario: WorkloadScenario {
 
   let reconcilers: [any Reconciler] = [ReplicaSetReconciler(), DisruptionReconciler()]
   let checkers: [any HistoryChecker]
-  let milestones = [Milestone("a pod is preempted", isReached: PreemptionChecker.isPreemption)]
+  let milestones = [RequiredEvent("a pod is preempted", isReached: PreemptionChecker.isPreemption)]
   private(set) var actions: [UserAction]
   private let minAvailable: Int
 
-  enum Role: String, CaseIterable {
+  enum PodRole: String, CaseIterable {
     /// Low priority.
     case batch
     /// Low priority, covered by a disruption budget.
@@ -37,9 +37,9 @@ struct PreemptionScenario: WorkloadScenario {
   /// Each pod requests 2 of a hollow node's 8 CPUs.
   static let podsPerNode = 4
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     let capacity = Self.podsPerNode * plan.nodes.count
-    minAvailable = 1 + random.below(2)
+    minAvailable = 1 + random.randomBelow(2)
     checkers = [PreemptionChecker(minAvailable: minAvailable)]
     let budget: JSONValue = [
       "selector": ["matchLabels": ["app": "kept"]], "minAvailable": .number(Int64(minAvailable)),
@@ -50,19 +50,19 @@ struct PreemptionScenario: WorkloadScenario {
         ObjectKey(.priorityClass, name: "polite"), ["value": 1000, "preemptionPolicy": "Never"]),
       .create(
         ObjectKey(.podDisruptionBudget, namespace: "default", name: "kept"), ["spec": budget]),
-      Self.create(.kept, replicas: 2), Self.create(.batch, replicas: capacity - 2),
+      Self.createWorkload(.kept, replicas: 2), Self.createWorkload(.batch, replicas: capacity - 2),
       .wait(until: "the cluster is full") {
         $0.objects(.pod).count(where: \.isAvailable) == capacity
       },
-      Self.create([.fan, .loner, .polite][random.below(3)], replicas: 1),
-      .sleep(for: .seconds(random.below(4))),
-      Self.create(.urgent, replicas: capacity),
+      Self.createWorkload([.fan, .loner, .polite][random.randomBelow(3)], replicas: 1),
+      .sleep(for: .seconds(random.randomBelow(4))),
+      Self.createWorkload(.urgent, replicas: capacity),
     ]
   }
 
   /// At the end, every node is full, and the only low-priority pods on nodes are those that the
   /// budget protects.
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let pods = cluster.view.objects(.pod)
     var differences = pods.filter { !CoreV1.Pod($0).status.nominatedNodeName.isEmpty }
       .filter { $0.pod?.node.isEmpty == true }.map { "\($0.meta.name) is still nominated" }
@@ -70,14 +70,14 @@ struct PreemptionScenario: WorkloadScenario {
       let count = cluster.view.pods(onNode: node).count(where: \.isAvailable)
       if count != Self.podsPerNode { differences.append("\(node) runs \(count) pods") }
     }
-    for (role, maxCount) in [(Role.batch, 0), (.kept, minAvailable)] {
-      let count = pods.count { Role($0) == role && $0.pod?.node.isEmpty == false }
+    for (role, maxCount) in [(PodRole.batch, 0), (.kept, minAvailable)] {
+      let count = pods.count { PodRole($0) == role && $0.pod?.node.isEmpty == false }
       if count > maxCount { differences.append("\(count) pods of \(role) have a node") }
     }
     return differences
   }
 
-  private static func create(_ role: Role, replicas: Int) -> UserAction {
+  private static func createWorkload(_ role: PodRole, replicas: Int) -> UserAction {
     var template = template(app: role.rawValue)
     template.spec.containers[0].resources.requests["cpu"] = Quantity("2")
     if role != .batch, role != .kept {

@@ -12,38 +12,38 @@ struct ReplicationControllerScenario: WorkloadScenario {
 
   let reconcilers: [any Reconciler] = [ReplicaSetReconciler.replicationControllers]
   let checkers: [any HistoryChecker] = [ReplicaCountChecker()]
-  let milestones = [Milestone("a pod is made") { $0.created?.pod != nil }]
-  private(set) var actions = [Self.creation(replicas: 3)]
+  let milestones = [RequiredEvent("a pod is made") { $0.created?.pod != nil }]
+  private(set) var actions = [Self.createAction(replicas: 3)]
   private var replicas: Int64 = 3
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     for _ in 0..<6 {
-      actions.append(.sleep(for: .seconds(random.below(5))))
-      switch random.below(5) {
+      actions.append(.sleep(for: .seconds(random.randomBelow(5))))
+      switch random.randomBelow(5) {
       case 0, 1:
-        replicas = Int64(1 + random.below(6))
+        replicas = Int64(1 + random.randomBelow(6))
         actions.append(
           .edit(Self.key, as: AnyKind.Workload.self) { [replicas] in $0.spec.replicas = replicas })
       case 2, 3: actions.append(.deleteAnyPod())
       default:
         let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
-        let options = DeleteOptions(propagation: policies[random.below(policies.count)])
-        actions += [.delete(Self.key, options), Self.creation(replicas: replicas)]
+        let options = DeleteOptions(propagation: policies[random.randomBelow(policies.count)])
+        actions += [.delete(Self.key, options), Self.createAction(replicas: replicas)]
       }
     }
   }
 
-  private static func creation(replicas: Int64) -> UserAction {
+  private static func createAction(replicas: Int64) -> UserAction {
     .create(key, ["spec": ["replicas": .number(replicas), "template": template(app: "web").value]])
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     guard let owner = cluster.view[Self.key] else { return ["web is missing"] }
     let pods = cluster.view.objects(.pod).map {
       $0.meta.controller?.uid == owner.meta.uid && $0.isAvailable ? "a ready pod" : $0.meta.name
     }
     let fields = ["replicas", "readyReplicas", "availableReplicas"]
-    return EndState.differences(
+    return EndStateDescription.differences(
       expected: fields.map { "\($0)=\(replicas)" } + (0..<replicas).map { _ in "a ready pod" },
       found: fields.map { "\($0)=\(owner.json["status"]?[$0]?.int64 ?? 0)" } + pods)
   }

@@ -5,7 +5,7 @@ import ReconcilerKit
 /// Checks that a node has one daemon pod, or two during a surge, and that an update disrupts one
 /// node at a time. Pods deleted by a fault or the user do not count, since the controller observes
 /// those late.
-struct DaemonChecker: HistoryChecker {
+struct DaemonSetPodChecker: HistoryChecker {
   static let name = "daemon"
 
   let surges: Bool

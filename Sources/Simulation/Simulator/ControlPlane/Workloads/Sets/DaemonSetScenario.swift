@@ -17,18 +17,18 @@ struct DaemonSetScenario: RollingUpdateScenario {
   private let lastNodes: [String]
 
   var reconcilers: [any Reconciler] {
-    ReconcilerTable.controllerManager().filter { $0.name == Self.name }
+    ReconcilerTable.controllerManagerReconcilers().filter { $0.name == Self.name }
   }
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
-    let surges = random.chance(Ratio(1, in: 2))
-    let taintedNode = plan.nodes[random.below(plan.nodes.count)]
-    lastImage = "app:v\(1 + random.below(3))"
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
+    let surges = random.randomBool(Probability(1, in: 2))
+    let taintedNode = plan.nodes[random.randomBelow(plan.nodes.count)]
+    lastImage = "app:v\(1 + random.randomBelow(3))"
     lastNodes = plan.nodes.filter { $0 != taintedNode }
-    checkers = [DaemonChecker(surges: surges)]
+    checkers = [DaemonSetPodChecker(surges: surges)]
     let rolling: JSONValue = ["maxSurge": surges ? 1 : 0, "maxUnavailable": surges ? 0 : 1]
     let initialActions: [UserAction] = [
-      Self.create(["updateStrategy": ["rollingUpdate": rolling]]),
+      Self.createWorkload(["updateStrategy": ["rollingUpdate": rolling]]),
       Self.waitForReadyPods(plan.nodes.count), Self.rollOut(to: "app:v2"), .deleteAnyPod(),
     ]
     actions =
@@ -45,7 +45,7 @@ struct DaemonSetScenario: RollingUpdateScenario {
       node.spec.taints = node.spec.taints.filter { $0.key != "closed" } + [taint]
     }
     var deletePods = UserAction("clear \(node)") { context in
-      guard let pod = context.anyPod(where: { $0.pod?.requirements.pinnedNode == node }) else {
+      guard let pod = context.randomPod(where: { $0.pod?.requirements.pinnedNode == node }) else {
         return .done
       }
       return .write(Step([.delete(pod, DeleteOptions())]))
@@ -54,10 +54,10 @@ struct DaemonSetScenario: RollingUpdateScenario {
     return [addTaint, deletePods]
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let counters = ["desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable"]
     let misscheduled = cluster.view[Self.key]?.json["status"]?["numberMisscheduled"]
-    return EndState.differences(
+    return EndStateDescription.differences(
       expected: lastNodes.map { "\($0) \(lastImage) ready=true" },
       found: cluster.view.objects(.pod).map {
         "\($0.pod?.node ?? "") \($0.firstImage) ready=\($0.isServing)"

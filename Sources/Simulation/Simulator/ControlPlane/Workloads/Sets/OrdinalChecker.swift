@@ -5,7 +5,7 @@ import ReconcilerKit
 /// Checks that the pods of a StatefulSet are created and deleted in order, and that a pod is
 /// removed only after its node has reported its termination. `IdentityChecker` checks on the nodes
 /// that no ordinal runs twice.
-struct OrdinalChecker: HistoryChecker {
+struct StatefulSetOrderChecker: HistoryChecker {
   static let name = "ordinal"
 
   let isOrdered: Bool

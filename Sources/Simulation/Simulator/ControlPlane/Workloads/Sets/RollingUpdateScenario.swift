@@ -9,7 +9,7 @@ protocol RollingUpdateScenario: WorkloadScenario {
 
 extension RollingUpdateScenario {
   /// Creates the set with the image `app:v1` and these additional spec fields.
-  static func create(_ fields: JSONValue) -> UserAction {
+  static func createWorkload(_ fields: JSONValue) -> UserAction {
     var spec = AnyKind.WorkloadSpec(value: fields)
     spec.json["selector"] = MetaV1.LabelSelector(app: key.name).value
     spec.template = template(app: key.name)
@@ -38,8 +38,8 @@ extension RollingUpdateScenario {
     return [rollOut(to: "broken"), wait, rollOut(to: image)]
   }
 
-  var milestones: [Milestone] {
-    [Milestone("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
+  var milestones: [RequiredEvent] {
+    [RequiredEvent("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
   }
 
   /// Reports the status counters that differ from `count`, and a wrong number of

@@ -24,15 +24,15 @@ struct StatefulSetScenario: RollingUpdateScenario {
   ]
 
   var reconcilers: [any Reconciler] {
-    ReconcilerTable.controllerManager().filter { $0.name == Self.name }
-      + [LocalClassReconciler(), VolumeBinder(), LocalProvisioner(), StorageProtection()]
+    ReconcilerTable.controllerManagerReconcilers().filter { $0.name == Self.name }
+      + [LocalStorageClassReconciler(), VolumeBinder(), LocalProvisioner(), StorageProtection()]
   }
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
-    let isOrdered = random.chance(Ratio(2, in: 3))
-    let maxUnavailable = 1 + random.below(2)
-    let start = Int64(random.below(2))
-    let last = Int64(1 + random.below(3))
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
+    let isOrdered = random.randomBool(Probability(2, in: 3))
+    let maxUnavailable = 1 + random.randomBelow(2)
+    let start = Int64(random.randomBelow(2))
+    let last = Int64(1 + random.randomBelow(3))
     func strategy(partition: Int64) -> JSONValue {
       [
         "rollingUpdate": [
@@ -40,15 +40,15 @@ struct StatefulSetScenario: RollingUpdateScenario {
         ]
       ]
     }
-    lastImage = "app:v\(1 + random.below(3))"
+    lastImage = "app:v\(1 + random.randomBelow(3))"
     lastOrdinals = start..<start + last
     // Only pods without a local volume can move to another node.
-    let hasClaims = random.chance(Ratio(1, in: 2))
-    let retains = random.chance(Ratio(1, in: 2))
+    let hasClaims = random.randomBool(Probability(1, in: 2))
+    let retains = random.randomBool(Probability(1, in: 2))
     lastClaims = !hasClaims ? 0..<0 : retains ? start..<start + 3 : lastOrdinals
-    checkers = [OrdinalChecker(isOrdered: isOrdered, maxUnavailable: maxUnavailable)]
+    checkers = [StatefulSetOrderChecker(isOrdered: isOrdered, maxUnavailable: maxUnavailable)]
     let initialActions: [UserAction] = [
-      Self.create([
+      Self.createWorkload([
         "replicas": 2, "ordinals": ["start": .number(start)],
         "volumeClaimTemplates": hasClaims ? [Self.claim] : [],
         "persistentVolumeClaimRetentionPolicy": ["whenScaled": retains ? "Retain" : "Delete"],
@@ -70,18 +70,18 @@ struct StatefulSetScenario: RollingUpdateScenario {
     plan.convergenceTimeout = .seconds(600)
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let counters = ["replicas", "availableReplicas", "currentReplicas", "updatedReplicas"]
     let expectedClaims = lastClaims.map { "data-db-\($0)" }
     // A claim stays, without an owner, if its pod happened to be absent when the set shrank.
     let claims = cluster.view.objects(.persistentVolumeClaim).map(\.meta)
       .filter { expectedClaims.contains($0.name) || !$0.owners.isEmpty }.map(\.name)
-    return EndState.differences(
+    return EndStateDescription.differences(
       expected: lastOrdinals.map { "db-\($0) \(lastImage) ready=true" },
       found: cluster.view.objects(.pod).map {
         "\($0.meta.name) \($0.firstImage) ready=\($0.isServing)"
       })
-      + EndState.differences(expected: expectedClaims, found: claims)
+      + EndStateDescription.differences(expected: expectedClaims, found: claims)
       + differences(of: counters, from: lastOrdinals.count, in: cluster.view)
   }
 }

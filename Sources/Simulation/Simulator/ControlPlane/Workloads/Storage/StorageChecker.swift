@@ -17,13 +17,13 @@ struct StorageChecker: HistoryChecker {
         retained.insert(volume.meta.name)
       }
     }
-    return moment.changes.compactMap { problem(with: $0, moment.view) }.first
+    return moment.changes.compactMap { violation(with: $0, moment.view) }.first
       ?? moment.view.objects(.persistentVolumeClaim).compactMap {
-        Self.problem(withClaim: $0, moment.view)
+        Self.violation(withClaim: $0, moment.view)
       }.first
   }
 
-  private func problem(with change: ObservedRevision.Change, _ view: ClusterView) -> String? {
+  private func violation(with change: ObservedRevision.Change, _ view: ClusterView) -> String? {
     if case .desiredVolume(_, let name) = change.key, change.new?.json["action"] == "delete" {
       if retained.contains(name) { return "\(name) is deleted although it was to be retained" }
       return view.members(of: .claims(referencing: name)).first.map {
@@ -44,7 +44,7 @@ struct StorageChecker: HistoryChecker {
     }.map { "\(pod.meta.name) goes to \(node), which does not have the volume of \($0.name)" }
   }
 
-  private static func problem(withClaim claim: StoredObject, _ view: ClusterView) -> String? {
+  private static func violation(withClaim claim: StoredObject, _ view: ClusterView) -> String? {
     let name = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
     guard !name.isEmpty else { return nil }
     let volume = view[ObjectKey(.persistentVolume, name: name)].map(CoreV1.PersistentVolume.init)

@@ -11,15 +11,15 @@ struct StorageScenario: WorkloadScenario {
   static let plantedBugs: [PlantedBug] = [.volumeBoundTwice]
 
   let reconcilers: [any Reconciler] = [
-    VolumeBinder(), LocalProvisioner(), LocalClassReconciler(), EphemeralClaims(),
+    VolumeBinder(), LocalProvisioner(), LocalStorageClassReconciler(), EphemeralClaimReconciler(),
     StorageProtection(), ReplicaSetReconciler(),
   ]
   let checkers: [any HistoryChecker] = [StorageChecker()]
   let milestones = [
-    Milestone("a volume is released") {
+    RequiredEvent("a volume is released") {
       $0.new.map(CoreV1.PersistentVolume.init)?.status.phase == "Released"
     },
-    Milestone("a volume grows") {
+    RequiredEvent("a volume grows") {
       $0.new.map(CoreV1.PersistentVolume.init)?.spec.capacity["storage"]?.description == "2Gi"
     },
   ]
@@ -27,9 +27,9 @@ struct StorageScenario: WorkloadScenario {
   /// Whether the data of the deleted claim must stay on its node.
   private let retains: Bool
 
-  init(random: inout PRNG, plan: inout ControlPlan) {
-    retains = random.chance(Ratio(1, in: 2))
-    let (kept, brief) = (Self.claim("kept"), Self.claim("brief"))
+  init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
+    retains = random.randomBool(Probability(1, in: 2))
+    let (kept, brief) = (Self.claimKey("kept"), Self.claimKey("brief"))
     let policy: JSONValue = [
       "provisioner": .string(LocalProvisioner.identity),
       "volumeBindingMode": "WaitForFirstConsumer", "reclaimPolicy": retains ? "Retain" : "Delete",
@@ -42,14 +42,14 @@ struct StorageScenario: WorkloadScenario {
       Self.createReplicaSet(
         1, "scratch", ["ephemeral": ["volumeClaimTemplate": Self.claimSpec(class: nil)]]),
     ]
-    actions += ["a", "b", "c"].map { .create(Self.claim($0), Self.claimSpec(class: "manual")) }
+    actions += ["a", "b", "c"].map { .create(Self.claimKey($0), Self.claimSpec(class: "manual")) }
     actions += ["x", "y"].map(Self.createVolume)
     actions.shuffle(using: &random)
     var changes: [UserAction] = [
       .edit(kept, as: CoreV1.PersistentVolumeClaim.self) {
         $0.spec.resources.requests["storage"] = Quantity("2Gi")
       },
-      .delete(brief), .delete(Self.set("brief")), .deleteAnyPod(), .deleteAnyPod(),
+      .delete(brief), .delete(Self.replicaSetKey("brief")), .deleteAnyPod(), .deleteAnyPod(),
     ]
     changes.shuffle(using: &random)
     let binding = UserAction.wait(until: "the claims are bound") { view in
@@ -60,9 +60,9 @@ struct StorageScenario: WorkloadScenario {
     actions += [.deleteAnyPod(), binding] + changes
   }
 
-  func differences(in cluster: ControlCluster) -> [String] {
+  func differences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
-    func states(_ kind: Kind, sizeIn member: String) -> [String] {
+    func objectSummaries(_ kind: Kind, sizeIn member: String) -> [String] {
       view.objects(kind).map {
         let size = $0.json[member]?["capacity"]?["storage"]?.string ?? "-"
         let phase = $0.meta.isBeingDeleted ? "Terminating" : $0.json["status"]?["phase"]?.string
@@ -82,9 +82,9 @@ struct StorageScenario: WorkloadScenario {
     let keys = view.objects(in: .nodes).count { $0.key.bytes.text.contains("/volumes/") }
     let pods = view.objects(.pod).map { $0.pod?.isReady == true ? "ready" : "not ready" }
     let comparisons: [(what: String, found: [String], expected: [String])] = [
-      ("claims", states(.persistentVolumeClaim, sizeIn: "status"), bound + ["Pending -"]),
+      ("claims", objectSummaries(.persistentVolumeClaim, sizeIn: "status"), bound + ["Pending -"]),
       (
-        "volumes", states(.persistentVolume, sizeIn: "spec"),
+        "volumes", objectSummaries(.persistentVolume, sizeIn: "spec"),
         bound + (retains ? ["Released 1Gi"] : [])
       ),
       ("disks", onDisks.sorted(), local.sorted()),
@@ -97,11 +97,11 @@ struct StorageScenario: WorkloadScenario {
 
   // MARK: - Objects
 
-  private static func claim(_ name: String) -> ObjectKey {
+  private static func claimKey(_ name: String) -> ObjectKey {
     ObjectKey(.persistentVolumeClaim, namespace: "default", name: name)
   }
 
-  private static func set(_ name: String) -> ObjectKey {
+  private static func replicaSetKey(_ name: String) -> ObjectKey {
     ObjectKey(.replicaSet, namespace: "default", name: name)
   }
 
@@ -133,6 +133,6 @@ struct StorageScenario: WorkloadScenario {
       "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(app)]],
       "template": pod.value,
     ]
-    return .create(set(app), ["spec": spec])
+    return .create(replicaSetKey(app), ["spec": spec])
   }
 }
